@@ -196,7 +196,8 @@ function summarizeError(error: unknown): string {
 export function toStoreError(error: unknown, context: FailureContext): IdempotencyStoreError {
   const failure = classifyError(error);
   // The claim proved the setup, so a "permanent" error is likely a failover or a password rotation.
-  const retryable = failure.retryable || context.operation === 'complete';
+  const hasEnded = failure.reason.includes('Cannot use a pool after');
+  const retryable = !hasEnded && (failure.retryable || context.operation === 'complete');
   return createStoreError({ ...failure, retryable }, toCause(error), context);
 }
 
