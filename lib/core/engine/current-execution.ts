@@ -45,7 +45,7 @@ export interface CurrentExecution {
    *
    * @param label Names the downstream operation, such as `'charge'`. To let a customer try another
    * card after a decline, use a label per card: `'charge:' + card.id`.
-   * @returns A SHA-256 hash as 64 hexadecimal digits.
+   * @returns A hash in the format of a version 4 UUID, which most providers accept.
    * @throws TypeError if `label` is blank or not a string.
    */
   readonly downstreamKey: (label: string) => string;
@@ -126,7 +126,9 @@ function deriveDownstreamKey({ call }: Run, label: unknown): string {
     );
   }
   // Unprotected calls all have the empty ID, and must not share a downstream key.
-  return canonicalHash([call.id === '' ? call.token : call.id, label], 'label');
+  const hash = canonicalHash([call.id === '' ? call.token : call.id, label], 'label');
+  // DynamoDB accepts 36 characters, Square 45, and Circle asks for a version 4 UUID.
+  return hash.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5');
 }
 
 function deferWrites(run: Run, writes: readonly TransactWrite[]): void {

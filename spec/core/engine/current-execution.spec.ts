@@ -215,7 +215,7 @@ describe('currentExecution', () => {
         (await captureExecution(release)).downstreamKey('refund'),
       ];
 
-      expect(first).to.match(/^[\da-f]{64}$/u);
+      expect(first).to.match(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-8[\da-f]{3}-[\da-f]{12}$/u);
       expect([retry, afterOutage]).to.deep.equal([first, first]);
       expect(new Set([first, ...others]).size).to.equal(4);
     });
