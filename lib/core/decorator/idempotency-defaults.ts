@@ -8,8 +8,9 @@ const DECORATOR = '@IdempotencyDefaults';
 
 /** The class decorator that {@link IdempotencyDefaults} returns. */
 type IdempotencyDefaultsDecorator<This> = (
-  target: abstract new (...args: never) => This,
-  context?: ClassDecoratorContext,
+  // A constructor type would reject private and protected constructors.
+  target: { readonly prototype: This },
+  context?: { readonly kind: 'class' },
 ) => void;
 
 /**
