@@ -9,7 +9,7 @@ async function migrate(): Promise<void> {
       id integer primary key generated always as identity,
       customer_id text not null,
       amount_cents bigint not null,
-      charge_id text not null
+      charge_id text not null unique
     )`);
   await pool.end();
 }
