@@ -4,7 +4,7 @@
  *
  * To run a subset: npm run test:compilers -- --grep Babel
  */
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect } from 'chai';
 import {
@@ -152,13 +152,16 @@ describe('the decorators', () => {
     });
   }
 
-  for (const major of ['20', '22', '24'] as const) {
+  // These Node.js binaries are installed only on Linux x64.
+  const majors = (['20', '22', '24'] as const).filter((major) => existsSync(getNodePath(major)));
+
+  for (const major of majors) {
     it(`work on Node.js ${major}`, async () => {
       for (const compiler of esbuild) await run('.', [getNodePath(major), await compile(compiler)]);
     });
   }
 
-  for (const major of ['22', '24'] as const) {
+  for (const major of majors.filter((each) => each !== '20')) {
     it(`can be replaced by makeIdempotent with type stripping on Node.js ${major}`, async () => {
       cpSync(
         path.join(__dirname, 'fixture/stripped.ts'),
