@@ -5,7 +5,7 @@
  * @module mayfly-idempotency/testing
  */
 export { manualClock, type ManualClock } from './manual-clock.js';
-export { overrideIdempotency } from './override.js';
+export { overrideIdempotency, withIdempotencyOverrides } from './override.js';
 export { checkRetries } from './retries/check-retries.js';
 export type { RetryFixture, WrapEffect } from './retries/types.js';
 export { describeStoreContract } from './store-contract.js';

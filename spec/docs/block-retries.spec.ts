@@ -1,8 +1,8 @@
 import { rejects } from 'node:assert/strict';
 import { mock } from 'node:test';
 import { expect } from 'chai';
-import { IdempotencyInProgressError, MemoryStore, withIdempotency } from '../../lib/index.js';
-import { checkRetries, manualClock } from '../../lib/testing/index.js';
+import { IdempotencyInProgressError, MemoryStore } from '../../lib/index.js';
+import { checkRetries, manualClock, withIdempotencyOverrides } from '../../lib/testing/index.js';
 import { processState } from '../internals.js';
 import { namedExamples } from './examples.js';
 import { CardDeclined, payments, type Order } from './given/orders.js';
@@ -24,7 +24,7 @@ describe('the example that blocks retries', () => {
 
   /** Each call has its own clock, so a call that never returns stops renewing, as in a crash. */
   const payAt = (nowMs: number): Promise<string> =>
-    withIdempotency({ store, clock: manualClock(nowMs) }, () => checkout.pay(ORDER));
+    withIdempotencyOverrides({ store, clock: manualClock(nowMs) }, () => checkout.pay(ORDER));
 
   function endFirstChargeWith(end: () => Promise<never>): void {
     mock.method(payments, 'charge', async () => (++charges === 1 ? end() : 'receipt'));

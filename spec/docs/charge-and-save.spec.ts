@@ -1,8 +1,8 @@
 import { rejects } from 'node:assert/strict';
 import { mock } from 'node:test';
 import { expect } from 'chai';
-import { MemoryStore, withIdempotency } from '../../lib/index.js';
-import { manualClock } from '../../lib/testing/index.js';
+import { MemoryStore } from '../../lib/index.js';
+import { manualClock, withIdempotencyOverrides } from '../../lib/testing/index.js';
 import { namedExamples } from './examples.js';
 import { payments, type Order } from './given/orders.js';
 import { provider } from './given/provider.js';
@@ -50,7 +50,7 @@ describe('the charge-and-save examples, if the response to the charge is lost', 
       const checkout = new (exports as Example).Checkout(store);
       const order = { id: 'o-1', amount: 500 };
 
-      await withIdempotency({ store, clock }, async () => {
+      await withIdempotencyOverrides({ store, clock }, async () => {
         await rejects(checkout.place(order), /timeout/);
         await clock.advance(20_000);
         await checkout.place(order);

@@ -1,9 +1,9 @@
 import { AsyncResource } from 'node:async_hooks';
 import { PGlite } from '@electric-sql/pglite';
 import { expect } from 'chai';
-import { configureIdempotency, Idempotent, MemoryStore, withIdempotency } from '../../lib/index.js';
+import { configureIdempotency, Idempotent, MemoryStore } from '../../lib/index.js';
 import { PostgresStore } from '../../lib/stores/postgres/index.js';
-import { overrideIdempotency } from '../../lib/testing/index.js';
+import { overrideIdempotency, withIdempotencyOverrides } from '../../lib/testing/index.js';
 import { expectRejection } from '../support/expect-rejection.js';
 
 describe('overrideIdempotency', () => {
@@ -47,10 +47,10 @@ describe('overrideIdempotency', () => {
     expect(store.size).to.equal(1);
   });
 
-  it('yields to withIdempotency only for the options that it sets', async () => {
+  it('yields to withIdempotencyOverrides only for the options that it sets', async () => {
     const inner = new MemoryStore();
-    await withIdempotency({ store: inner }, () => send('n-1'));
-    await withIdempotency({ ttl: 5 }, () => send('n-2'));
+    await withIdempotencyOverrides({ store: inner }, () => send('n-1'));
+    await withIdempotencyOverrides({ ttl: 5 }, () => send('n-2'));
 
     expect([inner.size, store.size]).to.deep.equal([1, 1]);
   });
@@ -67,8 +67,8 @@ describe('overrideIdempotency', () => {
     expect([store.size, latest.size, production.size]).to.deep.equal([0, 2, 1]);
   });
 
-  it('ends when it is restored inside withIdempotency', async () => {
-    await withIdempotency({ ttl: 5 }, () => {
+  it('ends when it is restored inside withIdempotencyOverrides', async () => {
+    await withIdempotencyOverrides({ ttl: 5 }, () => {
       restore();
       return send();
     });

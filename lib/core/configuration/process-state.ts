@@ -13,7 +13,7 @@ interface ProcessState {
   readonly priorities: WeakMap<DefaultOptions, number>;
   /** The options of each active `overrideIdempotency` call, latest first. */
   testOverrides: readonly DefaultOptions[];
-  /** The options of each enclosing `withIdempotency` call, innermost first. */
+  /** The options of each enclosing `withIdempotencyOverrides` call, innermost first. */
   overrides?: AsyncLocalStorage<readonly DefaultOptions[]>;
   /** The running call. Set only from the start of the method to its first `await`. */
   currentRun?: unknown;

@@ -4,10 +4,9 @@ import {
   configureIdempotency,
   makeIdempotent,
   MemoryStore,
-  withIdempotency,
   type DefaultOptions,
 } from '../../../lib/index.js';
-import { manualClock } from '../../../lib/testing/index.js';
+import { manualClock, withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { processState } from '../../internals.js';
 import { deferred } from '../../support/deferred.js';
 import { expectRejection } from '../../support/expect-rejection.js';
@@ -96,30 +95,30 @@ describe('default options', () => {
     expect(await measureTtl()).to.equal(60);
   });
 
-  it('are overridden by method options, which the innermost withIdempotency overrides in turn', async () => {
+  it('are overridden by method options, which the innermost withIdempotencyOverrides overrides in turn', async () => {
     const withOwnTtl = makeIdempotent(async (_id: string) => {}, {
       ...{ namespace: 'place', key: (id: string) => id, ttl: 60 },
     });
     configure({ ttl: 1 });
 
     expect(await measureTtl(withOwnTtl)).to.equal(60);
-    await withIdempotency({ ttl: 5 }, async () => {
+    await withIdempotencyOverrides({ ttl: 5 }, async () => {
       configure({ ttl: 2 });
       expect(await measureTtl(withOwnTtl)).to.equal(5);
-      await withIdempotency({ ttl: 7 }, async () =>
+      await withIdempotencyOverrides({ ttl: 7 }, async () =>
         expect(await measureTtl(withOwnTtl)).to.equal(7),
       );
-      await withIdempotency({ lease: 7 }, async () =>
+      await withIdempotencyOverrides({ lease: 7 }, async () =>
         expect(await measureTtl(withOwnTtl)).to.equal(5),
       );
     });
   });
 
-  it('from withIdempotency apply across awaits, but not to concurrent calls outside it', async () => {
+  it('from withIdempotencyOverrides apply across awaits, but not to concurrent calls outside it', async () => {
     const gate = deferred();
     const [left, right] = [new MemoryStore(), new MemoryStore()];
     const branches = [left, right].map((each, n) =>
-      withIdempotency({ store: each }, async () => {
+      withIdempotencyOverrides({ store: each }, async () => {
         await gate.promise;
         await place(`inside-${n}`);
       }),
@@ -132,12 +131,12 @@ describe('default options', () => {
     expect([left, right, store].flatMap(listIds)).to.deep.equal(ids);
   });
 
-  it('from withIdempotency do not change what the callback returns or throws', async () => {
+  it('from withIdempotencyOverrides do not change what the callback returns or throws', async () => {
     const failure = new Error('mine');
-    const failed = withIdempotency({}, () => Promise.reject(failure));
+    const failed = withIdempotencyOverrides({}, () => Promise.reject(failure));
 
-    expect(withIdempotency({}, () => 5)).to.equal(5);
+    expect(withIdempotencyOverrides({}, () => 5)).to.equal(5);
     expect(await expectRejection(failed)).to.equal(failure);
-    expect(() => withIdempotency({}, undefined as never)).to.throw(TypeError, '`fn`');
+    expect(() => withIdempotencyOverrides({}, undefined as never)).to.throw(TypeError, '`fn`');
   });
 });

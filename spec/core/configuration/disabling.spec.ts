@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { makeIdempotent, MemoryStore, withIdempotency } from '../../../lib/index.js';
+import { makeIdempotent, MemoryStore } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { processState } from '../../internals.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { captureWarnings } from '../../support/capture-warnings.js';
@@ -39,7 +40,9 @@ describe('protection', () => {
 
         expect(await runsTwice()).to.equal(disabled);
         runs = 0;
-        expect(await withIdempotency({ enabled: disabled }, runsTwice)).to.equal(!disabled);
+        expect(await withIdempotencyOverrides({ enabled: disabled }, runsTwice)).to.equal(
+          !disabled,
+        );
       });
     }
   }
@@ -60,7 +63,7 @@ describe('protection', () => {
     const pay = makeIdempotent((_id: string) => run(), options);
 
     const warnings = await captureWarnings(() =>
-      withIdempotency({ enabled: false }, async () => [await pay('o1'), await pay('o1')]),
+      withIdempotencyOverrides({ enabled: false }, async () => [await pay('o1'), await pay('o1')]),
     );
 
     expect(runs).to.equal(2);

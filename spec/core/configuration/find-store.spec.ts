@@ -5,8 +5,8 @@ import {
   Idempotent,
   makeIdempotent,
   MemoryStore,
-  withIdempotency,
 } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { defaultStores } from '../../internals.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 
@@ -53,8 +53,8 @@ describe('the store of a call', () => {
       await call();
       await call({}, { table: 'of-class' });
       await call({ table: 'of-method' }, { store });
-      await withIdempotency({ store }, () =>
-        withIdempotency({ table: 'of-test' }, () => call({ store })),
+      await withIdempotencyOverrides({ store }, () =>
+        withIdempotencyOverrides({ table: 'of-test' }, () => call({ store })),
       );
       expect(store.size).to.equal(0);
       await call({ store }, { table: 'never' });

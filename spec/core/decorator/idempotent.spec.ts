@@ -2,8 +2,8 @@ import { ServerResponse, IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
-import { Idempotent, makeIdempotent, withIdempotency } from '../../../lib/index.js';
-import { manualClock } from '../../../lib/testing/index.js';
+import { Idempotent, makeIdempotent } from '../../../lib/index.js';
+import { manualClock, withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { byId, dialect, order, passThrough, useStorePerTest, type Order } from './support.js';
 
@@ -115,7 +115,7 @@ describe('a decorated method', () => {
     const handler = new Handler();
     const handle = handler.handle.bind(handler);
 
-    await withIdempotency({ clock }, () =>
+    await withIdempotencyOverrides({ clock }, () =>
       handle(order, { getRemainingTimeInMillis: () => 12_345 }),
     );
 

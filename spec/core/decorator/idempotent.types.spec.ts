@@ -5,12 +5,12 @@ import {
   Idempotent,
   jsonCodec,
   makeIdempotent,
-  withIdempotency,
   type AsyncMethod,
   type IdempotencyStore,
   type IdempotentDecorator,
   type MethodOptions,
 } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { byId, RecordingStore, useStorePerTest, type Order } from './support.js';
 
 /*
@@ -129,7 +129,7 @@ describe('option types', () => {
       },
       () => makeIdempotent(async () => 1, { namespace: 'orders', store, table }),
       () => configureIdempotency({ store, table }),
-      () => withIdempotency({ store, table }, () => 1),
+      () => withIdempotencyOverrides({ store, table }, () => 1),
     ];
     for (const configure of entryPoints) expect(configure).to.throw(TypeError, 'table');
   });

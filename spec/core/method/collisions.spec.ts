@@ -5,8 +5,8 @@ import {
   makeIdempotent,
   MemoryStore,
   runIdempotent,
-  withIdempotency,
 } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { byId, order, useStorePerTest, type Order } from '../decorator/support.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { captureWarnings, expectWarning } from '../../support/capture-warnings.js';
@@ -139,7 +139,7 @@ describe('the collision rule', () => {
   });
 
   it('ignores a function that an earlier test declared but never called', async () => {
-    withIdempotency({ store: new MemoryStore() }, createRefund);
+    withIdempotencyOverrides({ store: new MemoryStore() }, createRefund);
 
     expect(await createCharge()(order)).to.equal('charged o1');
   });
@@ -147,7 +147,7 @@ describe('the collision rule', () => {
   it('ignores a function that an earlier test called without protection', async () => {
     const refund = createRefund();
     await expectWarning('MAYFLY_DISABLED', () =>
-      withIdempotency({ enabled: false }, () => refund(order)),
+      withIdempotencyOverrides({ enabled: false }, () => refund(order)),
     );
 
     expect(await createCharge()(order)).to.equal('charged o1');
@@ -159,7 +159,9 @@ describe('the collision rule', () => {
       return loadOrders()(order);
     };
 
-    expect(await withIdempotency({ store: new MemoryStore() }, loadAndCall)).to.equal('created o1');
+    expect(await withIdempotencyOverrides({ store: new MemoryStore() }, loadAndCall)).to.equal(
+      'created o1',
+    );
   });
 
   it('still finds a collision within one class if a test overrides the store', async () => {
@@ -172,7 +174,7 @@ describe('the collision rule', () => {
     const seats = new Seats();
 
     await expectRejection(
-      withIdempotency({ store: new MemoryStore() }, () => seats.book(order)),
+      withIdempotencyOverrides({ store: new MemoryStore() }, () => seats.book(order)),
       TypeError,
     );
   });

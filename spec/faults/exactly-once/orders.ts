@@ -1,11 +1,6 @@
 import { DynamoDBStore, type DynamoDBClientLike } from '../../../lib/stores/dynamodb/index.js';
-import {
-  currentExecution,
-  runIdempotent,
-  systemClock,
-  withIdempotency,
-  type Outcome,
-} from '../../../lib/index.js';
+import { currentExecution, runIdempotent, systemClock, type Outcome } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 
 /** Each attempt's clock is this far ahead of the previous one, so earlier leases have expired. */
 const ATTEMPT_INTERVAL_MS = 60_000;
@@ -48,7 +43,7 @@ export function placeOrder(
     await writeOrder();
     return attempt.number;
   };
-  return withIdempotency({ clock }, () =>
+  return withIdempotencyOverrides({ clock }, () =>
     runIdempotent(attempt, place, {
       key: attempt.key,
       namespace: 'place-order',

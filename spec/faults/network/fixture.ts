@@ -5,9 +5,9 @@ import {
   isIdempotencyError,
   IdempotencyStoreError,
   runIdempotent,
-  withIdempotency,
   type SharedOptions,
 } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { ModelProcess } from '../support/model-process.js';
 import { FaultyNetwork } from './faulty-network.js';
 
@@ -74,7 +74,7 @@ export class NetworkFixture {
     const { store, key } = this;
     const { clock } = this.process;
     try {
-      const outcome = await withIdempotency({ clock, lease: 60, ...options }, () =>
+      const outcome = await withIdempotencyOverrides({ clock, lease: 60, ...options }, () =>
         runIdempotent(undefined, run, { key, namespace: '', store }),
       );
       const { status } = outcome;

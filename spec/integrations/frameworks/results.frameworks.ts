@@ -9,8 +9,8 @@ import {
   instanceCodec,
   jsonCodec,
   MemoryStore,
-  withIdempotency,
 } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { getReplay, getWarning } from '../../core/results/support.js';
 import { importExample } from '../../docs/blocks.js';
 import { expectRejection } from '../../support/expect-rejection.js';
@@ -80,7 +80,7 @@ describe('results from other libraries', () => {
     Object.assign(User.collection, { insertOne: async (user: object) => inserted.push(user) });
     const store = new MemoryStore();
     const register = () =>
-      withIdempotency({ store }, () =>
+      withIdempotencyOverrides({ store }, () =>
         new Users(User).register('s-1', 'ann@example.com', 'SECRET'),
       );
 

@@ -1,6 +1,7 @@
 import type { Context } from 'aws-lambda';
 import { expect } from 'chai';
-import { MemoryStore, withIdempotency } from '../../../lib/index.js';
+import { MemoryStore } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { deferred, type Deferred } from '../../support/deferred.js';
 import { OrderHandler } from './order-handler.js';
 import { redeliverRequest } from '../../support/redeliver.js';
@@ -29,7 +30,7 @@ describe('a class-based handler for HTTP and SQS', () => {
     const send = (changes: object = {}) =>
       handler.http({ ...redeliverRequest(event), ...changes }, context);
 
-    await withIdempotency({ store: new MemoryStore() }, async () => {
+    await withIdempotencyOverrides({ store: new MemoryStore() }, async () => {
       const running = send();
       const concurrent = await send();
       bank.resolve();
@@ -51,7 +52,7 @@ describe('a class-based handler for HTTP and SQS', () => {
     const Records = [{ ...message!, body: request.body! }];
     bank.resolve();
 
-    await withIdempotency({ store: new MemoryStore() }, async () => {
+    await withIdempotencyOverrides({ store: new MemoryStore() }, async () => {
       await handler.http(request, context);
       expect(await handler.sqs({ Records }, context)).to.deep.equal({ batchItemFailures: [] });
     });

@@ -1,11 +1,7 @@
 /** Compiled with both decorator dialects and both module formats. */
 import assert from 'node:assert/strict';
-import {
-  Idempotent,
-  IdempotencyStoreError,
-  MemoryStore,
-  withIdempotency,
-} from 'mayfly-idempotency';
+import { Idempotent, IdempotencyStoreError, MemoryStore } from 'mayfly-idempotency';
+import { withIdempotencyOverrides } from 'mayfly-idempotency/testing';
 import { DynamoDBStore } from 'mayfly-idempotency/dynamodb';
 
 class OrderHandler {
@@ -20,7 +16,7 @@ class OrderHandler {
 
 async function assertMethodRunsOnce(): Promise<void> {
   const handler = new OrderHandler();
-  await withIdempotency({ store: new MemoryStore() }, async () => {
+  await withIdempotencyOverrides({ store: new MemoryStore() }, async () => {
     assert.equal(await handler.place({ orderId: 'o-1' }), 'o-1 placed');
     assert.equal(await handler.place({ orderId: 'o-1' }), 'o-1 placed');
   });

@@ -6,8 +6,8 @@ import {
   IdempotencyCommitError,
   makeIdempotent,
   MemoryStore,
-  withIdempotency,
 } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { PostgresStore } from '../../../lib/stores/postgres/index.js';
 import { expectWarning } from '../../support/capture-warnings.js';
 import { expectRejection } from '../../support/expect-rejection.js';
@@ -103,7 +103,9 @@ describe('The transaction option', () => {
     }
     const tx = { name: 'mock' };
     const placeTwice = (orders: MockedOrders, overrides: object) =>
-      withIdempotency(overrides, () => orders.place('o-1').then(() => orders.place('o-1')));
+      withIdempotencyOverrides(overrides, () =>
+        orders.place('o-1').then(() => orders.place('o-1')),
+      );
 
     it('uses the transaction of a deep-mocked Prisma client', async () => {
       const orders = new MockedOrders((work) => work(tx));

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { IdempotencyStoreError, makeIdempotent, withIdempotency } from '../../../lib/index.js';
+import { IdempotencyStoreError, makeIdempotent } from '../../../lib/index.js';
 import { PostgresStore } from '../../../lib/stores/postgres/index.js';
-import { manualClock } from '../../../lib/testing/index.js';
+import { manualClock, withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { deferred } from '../../support/deferred.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 
@@ -20,7 +20,7 @@ describe('transactions on a pool of two', () => {
       { namespace: 'orders', key: (id) => id, store, transaction: true },
     );
 
-    await withIdempotency({ clock }, async () => {
+    await withIdempotencyOverrides({ clock }, async () => {
       const first = place('o-1');
       const second = expectRejection(place('o-2'), IdempotencyStoreError);
       await clock.advance(5000);
