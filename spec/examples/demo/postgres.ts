@@ -59,8 +59,9 @@ export async function runPostgresDemo(): Promise<void> {
       console.log(`\nThe process placing ${id} is killed ${killAt}.`);
       await database.close(); // Only one process can open a PGlite database at a time.
       const child = fork(__filename, [folder, id, killAt]);
-      const [, signal] = (await once(child, 'exit')) as [number | null, string | null];
-      if (signal !== 'SIGKILL') throw new Error('The worker exited before it could be killed');
+      const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
+      const isKilled = process.platform === 'win32' ? code === 1 : signal === 'SIGKILL';
+      if (!isKilled) throw new Error('The worker exited before it could be killed');
 
       database = await PGlite.create(folder);
       await printState(database, 'after the kill', id);
