@@ -93,6 +93,20 @@ describe('in a bundle', () => {
 
     expect(store().ids).to.deep.equal(['Api.handle#o1']);
   });
+
+  it('a short class name needs a namespace even with keepNames, as its error says', async () => {
+    const call = async (options?: string): Promise<string> => {
+      const source = handler('ordered', options).replaceAll('Handler', 'Job');
+      const load = await bundle({ ordered: source }, { minify: true, keepNames: true });
+      return load()['ordered']!.handle(order);
+    };
+
+    const { message } = await expectRejection(call(), TypeError);
+    await call("namespace: 'orders'");
+
+    expect(message).to.match(/"Job".*Set a namespace.*more than three characters.*`keepNames`/);
+    expect(store().ids).to.deep.equal(['orders#o1']);
+  });
 });
 
 describe('two copies of the package in one process', () => {
