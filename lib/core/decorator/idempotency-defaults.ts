@@ -9,7 +9,7 @@ const DECORATOR = '@IdempotencyDefaults';
 /** The class decorator that {@link IdempotencyDefaults} returns. */
 type IdempotencyDefaultsDecorator<This> = (
   // A constructor type would reject private and protected constructors.
-  target: { readonly prototype: This },
+  target: NewableFunction & { readonly prototype: This },
   context?: { readonly kind: 'class' },
 ) => void;
 
