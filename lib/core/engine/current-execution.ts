@@ -45,7 +45,8 @@ export interface CurrentExecution {
    *
    * @param label Names the downstream operation, such as `'charge'`. To let a customer try another
    * card after a decline, use a label per card: `'charge:' + card.id`.
-   * @returns A hash in the format of a version 4 UUID, which most providers accept.
+   * @returns A hash in the format of a version 4 UUID (RFC 9562). Its 36 characters fit the limits
+   * of DynamoDB's `ClientRequestToken` (36), PayPal (38) and Square (45).
    * @throws TypeError if `label` is blank or not a string.
    */
   readonly downstreamKey: (label: string) => string;
@@ -126,9 +127,14 @@ function deriveDownstreamKey({ call }: Run, label: unknown): string {
     );
   }
   // Unprotected calls all have the empty ID, and must not share a downstream key.
-  const hash = canonicalHash([call.id === '' ? call.token : call.id, label], 'label');
-  // DynamoDB accepts 36 characters, Square 45, and Circle asks for a version 4 UUID.
-  return hash.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5');
+  return formatAsUuid(canonicalHash([call.id === '' ? call.token : call.id, label], 'label'));
+}
+
+/** RFC 9562 assigns version 8 to such UUIDs, but some validators reject that version. */
+function formatAsUuid(hash: string): string {
+  const version = `4${hash.slice(12, 15)}`;
+  const variant = `8${hash.slice(15, 18)}`;
+  return [hash.slice(0, 8), hash.slice(8, 12), version, variant, hash.slice(18, 30)].join('-');
 }
 
 function deferWrites(run: Run, writes: readonly TransactWrite[]): void {
