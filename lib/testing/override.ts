@@ -4,6 +4,8 @@ import { validateOverrides } from '../core/configuration/validate-options.js';
 import type { DefaultOptions } from '../core/options.js';
 import { assertFunction } from '../core/validation.js';
 
+type Overrides = DefaultOptions & { readonly namespace?: never };
+
 /**
  * Overrides the options of every idempotent method in the process until you restore them. Use it
  * in `beforeEach` to swap the store.
@@ -13,7 +15,6 @@ import { assertFunction } from '../core/validation.js';
  *
  * @returns A function that removes these overrides. Calling it again has no effect.
  * @throws TypeError or RangeError if an option is invalid, or if `namespace` is set.
- *
  * @example
  * ```ts
  * let restore: () => void;
@@ -23,9 +24,7 @@ import { assertFunction } from '../core/validation.js';
  * afterEach(() => restore());
  * ```
  */
-export function overrideIdempotency(
-  overrides: DefaultOptions & { readonly namespace?: never },
-): () => void {
+export function overrideIdempotency(overrides: Overrides): () => void {
   validateOverrides(overrides, 'overrideIdempotency');
   const layer = { ...overrides };
   processState.testOverrides = [layer, ...processState.testOverrides];
@@ -35,18 +34,18 @@ export function overrideIdempotency(
 }
 
 /**
- * Overrides options for every idempotent call inside `fn`, including asynchronous calls. The
- * overrides take priority over method, class, and process options, so a test can swap the store of
- * any method. If you nest `withIdempotencyOverrides` calls, their options are merged and the innermost wins.
+ * Overrides options for every idempotent call inside `fn`, including asynchronous calls. It does
+ * not make `fn` idempotent. The overrides take priority over method, class, and process options, so
+ * a test can swap the store of any method. Nested overrides are merged, and the innermost wins.
  *
  * @returns The return value of `fn`.
- * @throws TypeError or RangeError if an option is invalid. `namespace` cannot be overridden.
+ * @throws TypeError or RangeError if an option is invalid, or if `namespace` is set.
  * @example
  * ```ts
  * await withIdempotencyOverrides({ store: new MemoryStore() }, () => orders.place(order));
  * ```
  */
-export function withIdempotencyOverrides<T>(overrides: DefaultOptions, fn: () => T): T {
+export function withIdempotencyOverrides<T>(overrides: Overrides, fn: () => T): T {
   validateOverrides(overrides, 'withIdempotencyOverrides');
   assertFunction(fn, 'fn', 'withIdempotencyOverrides');
   const storage = (processState.overrides ??= new AsyncLocalStorage());

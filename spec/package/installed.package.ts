@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
 import { packTarball, Project } from './project.js';
 
 describe('the installed package', () => {
@@ -29,6 +30,19 @@ describe('the installed package', () => {
     project.link('@nestjs', 'rxjs'); // The optional peers of the NestJS entry.
     project.add('two-copies.mjs');
     await project.run('node', 'two-copies.mjs');
+  });
+
+  it('imports AsyncLocalStorage only in its testing entry', () => {
+    const dist = path.join(project.folder, 'node_modules/mayfly-idempotency/dist');
+    const users = readdirSync(dist).filter(
+      (file) =>
+        /\.m?js$/.test(file) &&
+        /new [\w.]*AsyncLocalStorage|import \{[^}]*AsyncLocalStorage/.test(
+          readFileSync(path.join(dist, file), 'utf8'),
+        ),
+    );
+
+    expect(users).to.have.members(['testing.js', 'testing.mjs']);
   });
 
   it('loads the AWS SDK only when a method uses a table', async () => {

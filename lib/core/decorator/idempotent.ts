@@ -22,9 +22,12 @@ interface AnyContext {
  * default, a concurrent duplicate throws `IdempotencyInProgressError`, and an error in the method
  * releases the key so that a retry can run.
  *
+ * **A crash can repeat a side effect.** If the process dies after a charge but before the result is
+ * stored, a retry runs the method again. So does a retry after the method throws. To prevent a
+ * second charge, send the provider `currentExecution().downstreamKey('charge')`, or set `recover`.
+ *
  * Works on instance and static methods, with standard decorators or `experimentalDecorators`.
- * Standard decorators also support `#private` methods and arrow function properties. Metadata from
- * other decorators is preserved.
+ * Standard decorators also support `#private` methods and arrow function properties.
  *
  * The result is stored as JSON, so a retry gets a class instance as a plain object, unless you set
  * `codec`.

@@ -6,7 +6,7 @@ import { wrapMethod } from './wrap-method.js';
 
 /**
  * Makes an async function safe to retry, as {@link Idempotent} does for a method. The wrapper has
- * the same type, `name`, `length`, and properties as `fn`.
+ * the same type, `name`, `length`, and properties as `fn`. A crash can still repeat a side effect.
  *
  * You can create the wrapper once or for every request. Wrappers with the same namespace share
  * stored results. If `fn` reads a value such as a tenant ID from its closure, include that value in

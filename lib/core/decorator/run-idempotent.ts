@@ -26,8 +26,8 @@ export type RunOptions<P, R> = NamedFunction &
   };
 
 /**
- * Runs `fn` once per idempotency key and reports what happened. Unlike {@link Idempotent}, it
- * returns a status instead of throwing if a duplicate is in progress.
+ * Runs `fn` unless its key has a stored result. Unlike {@link Idempotent}, it returns a status
+ * instead of throwing if a duplicate is in progress. A crash can still repeat a side effect.
  *
  * `namespace` is required. Give each operation its own, because two operations that share a
  * namespace can get each other's results, and `runIdempotent` does not detect this.

@@ -65,7 +65,10 @@ export class NetworkFixture {
   }
 
   /** Calls the method and describes the outcome. */
-  async call(options: SharedOptions = {}, body?: (run: number) => unknown): Promise<string> {
+  async call(
+    options: Omit<SharedOptions, 'namespace'> = {},
+    body?: (run: number) => unknown,
+  ): Promise<string> {
     const run = async (): Promise<number> => {
       const number = ++this.runs;
       await body?.(number);

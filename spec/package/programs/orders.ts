@@ -1,8 +1,8 @@
 /** Compiled with both decorator dialects and both module formats. */
 import assert from 'node:assert/strict';
 import { Idempotent, IdempotencyStoreError, MemoryStore } from 'mayfly-idempotency';
-import { withIdempotencyOverrides } from 'mayfly-idempotency/testing';
 import { DynamoDBStore } from 'mayfly-idempotency/dynamodb';
+import { withIdempotencyOverrides } from 'mayfly-idempotency/testing';
 
 class OrderHandler {
   placed = 0;

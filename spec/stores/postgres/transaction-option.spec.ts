@@ -7,8 +7,8 @@ import {
   makeIdempotent,
   MemoryStore,
 } from '../../../lib/index.js';
-import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { PostgresStore } from '../../../lib/stores/postgres/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { expectWarning } from '../../support/capture-warnings.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 
