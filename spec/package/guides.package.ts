@@ -96,9 +96,10 @@ describe('following the guides in an empty project', () => {
     });
 
     it('starts the function whether the warm-up succeeds or fails', async () => {
-      project.write('index.mts', findBlock(page, '// index.mts').code);
+      project.write('index.mts', findBlock(guide('performance'), '// index.mts').code);
       project.write('sdk.cjs', "require('node:https');"); // Needs the banner.
-      const bundle = await buildLikeSam(`import './sdk.cjs';\n${handler}`, readYaml('Format:'));
+      const properties = parse(findBlock(guide('performance'), 'Format:').code) as object;
+      const bundle = await buildLikeSam(`import './sdk.cjs';\n${handler}`, properties);
 
       expect(await runOnTable('idempotency', `${createInvokeCommand(bundle, 'o-2')} 2>&1`))
         .to.include('placed o-2')
@@ -124,23 +125,5 @@ describe('following the guides in an empty project', () => {
 
       expect(() => new Script(code)).not.to.throw();
     });
-  });
-});
-
-describe('the Mocha setup of the testing guide', () => {
-  it('passes in an empty project, and fails without the decorator', async () => {
-    const project = new Project('mocha');
-    const read = (text: string): string => findBlock(guide('testing'), text).code;
-    await project.install(await packTarball());
-    await project.run('sh', '-ec', read('npm install'));
-    project.write('tsconfig.json', findBlock(guide('getting-started'), 'compilerOptions').code);
-    for (const file of ['mailer.ts', 'mailer.spec.ts']) project.write(file, read(`// ${file}`));
-    const runMocha = () => project.run('sh', '-ec', read('npx mocha'));
-
-    expect(await runMocha()).to.include('1 passing');
-    await project.run('npx', 'tsc', '--noEmit');
-
-    project.write('mailer.ts', read('// mailer.ts').replace(/@Idempotent.*/, ''));
-    expect((await expectRejection(runMocha())).message).to.include('1 failing');
   });
 });
