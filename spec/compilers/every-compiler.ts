@@ -4,9 +4,10 @@
  *
  * To run a subset: npm run test:compilers -- --grep Babel
  */
-import { cpSync, existsSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect } from 'chai';
+import { itOnLinuxX64 } from '../support/linux-x64.js';
 import {
   resolvePackage,
   getNodePath,
@@ -146,29 +147,27 @@ describe('the decorators', () => {
     });
 
     it(`work in Vitest 5 (${dialect})`, async () => {
-      // Vite 8 does not transform standard decorators, so SWC compiles them.
-      const config = dialect === 'standard' ? ['--config', 'vitest.swc.mjs'] : [];
-      await run(getSourceDirectory(dialect), [...vitest, ...config]);
+      await run(getSourceDirectory(dialect), vitest);
     });
   }
 
-  // These Node.js binaries are installed only on Linux x64.
-  const majors = (['20', '22', '24'] as const).filter((major) => existsSync(getNodePath(major)));
-
-  for (const major of majors) {
-    it(`work on Node.js ${major}`, async () => {
+  for (const major of ['20', '22', '24'] as const) {
+    itOnLinuxX64(`work on Node.js ${major}`, async () => {
       for (const compiler of esbuild) await run('.', [getNodePath(major), await compile(compiler)]);
     });
   }
 
-  for (const major of majors.filter((each) => each !== '20')) {
-    it(`can be replaced by makeIdempotent with type stripping on Node.js ${major}`, async () => {
-      cpSync(
-        path.join(__dirname, 'fixture/stripped.ts'),
-        path.join(getOutputDirectory(''), 'stripped.ts'),
-      );
-      await run(getOutputDirectory(''), [getNodePath(major), 'stripped.ts']);
-    });
+  for (const major of ['22', '24'] as const) {
+    itOnLinuxX64(
+      `can be replaced by makeIdempotent with type stripping on Node.js ${major}`,
+      async () => {
+        cpSync(
+          path.join(__dirname, 'fixture/stripped.ts'),
+          path.join(getOutputDirectory(''), 'stripped.ts'),
+        );
+        await run(getOutputDirectory(''), [getNodePath(major), 'stripped.ts']);
+      },
+    );
   }
 
   const captureFailure = (running: Promise<unknown>): Promise<string> =>
@@ -179,12 +178,6 @@ describe('the decorators', () => {
 
     expect(await captureFailure(run('.', [process.execPath, program]))).to.match(
       /TypeError: .*"experimentalDecorators"/,
-    );
-  });
-
-  it('cause a syntax error in Vitest 5 without SWC (standard)', async () => {
-    expect(await captureFailure(run(getSourceDirectory('standard'), vitest))).to.include(
-      'SyntaxError',
     );
   });
 });

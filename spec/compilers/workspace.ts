@@ -24,7 +24,7 @@ export const resolvePackage = (group: Group, ...segments: readonly string[]): st
 export const getNodePath = (major: '20' | '22' | '24'): string =>
   resolvePackage('.', `node-${major}`, 'bin', 'node');
 
-/** Runs a command with Node.js 24 and the group's programs on PATH. */
+/** Runs a command with the group's programs on PATH, and on Linux x64 also Node.js 24. */
 export function run(cwd: string, command: readonly string[], group: Group = '.'): Promise<string> {
   const folders = [
     path.dirname(getNodePath('24')),
@@ -47,7 +47,7 @@ export function prepareWorkspace(): void {
 
 function writeSources(dialect: Dialect, decoratorOptions: object): void {
   const folder = getSourceDirectory(dialect);
-  for (const file of ['check.ts', 'orders.ts', `${dialect}.ts`, 'vitest.swc.mjs']) {
+  for (const file of ['check.ts', 'orders.ts', `${dialect}.ts`]) {
     cpSync(path.join(__dirname, 'fixture', file), path.join(folder, file));
   }
   const test = `test('fixture', async () => (await import('./${dialect}.js')).done);\n`;

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { expect } from 'chai';
 import { parse } from 'yaml';
@@ -89,13 +89,6 @@ describe('README.md and the guides', () => {
 
     expect(IdempotencyTable.Properties).to.deep.equal(await getExpectedTable());
     expect(Statement[0].Action).to.have.members((await getPolicyStatement()).Action);
-  });
-
-  it('show the Vitest configuration that the compiler suite tests', () => {
-    const { code } = guide('testing').blocks.find(({ language }) => language === 'js')!;
-    const tested = path.join(root, 'spec/compilers/fixture/vitest.swc.mjs');
-
-    expect(readFileSync(tested, 'utf8')).to.include(code);
   });
 });
 
