@@ -17,8 +17,14 @@ const BASE_ENV = {
   NODE_NO_WARNINGS: '1',
 };
 
-/** Runs the CLI through a real shell, so that quoting is tested too. */
-export type Shell = (args: string, options?: { env: NodeJS.ProcessEnv }) => Promise<CliResult>;
+/**
+ * Runs the CLI as a process. A string goes through /bin/sh, so that quoting is tested too. An array
+ * needs no shell, so it also works on Windows.
+ */
+export type Shell = (
+  args: string | readonly string[],
+  options?: { env: NodeJS.ProcessEnv },
+) => Promise<CliResult>;
 
 /**
  * Bundles the CLI into a temporary project for the enclosing suite.
@@ -35,7 +41,8 @@ export function bundleCli(drivers: Readonly<Record<string, string>> = {}): Shell
       ...drivers,
       '@aws-sdk': 'node_modules/@aws-sdk',
     })) {
-      symlinkSync(join(ROOT, path), join(cwd, 'node_modules', name));
+      // On Windows, other kinds of links require administrator rights.
+      symlinkSync(join(ROOT, path), join(cwd, 'node_modules', name), 'junction');
     }
     buildSync({
       entryPoints: [join(ROOT, 'lib/cli/main.ts')],
@@ -51,9 +58,12 @@ export function bundleCli(drivers: Readonly<Record<string, string>> = {}): Shell
   return (args, options) =>
     new Promise((resolve, reject) => {
       const env = { ...BASE_ENV, ...options?.env };
-      const argv = ['-c', `exec "$0" cli.js ${args}`, process.execPath];
-      execFile('/bin/sh', argv, { cwd, env, timeout: 30_000 }, (error, out, err) => {
-        if (error?.signal) reject(new Error(`The CLI did not exit: ${args}\n${err}`));
+      const [file, ...argv] =
+        typeof args === 'string'
+          ? ['/bin/sh', '-c', `exec "$0" cli.js ${args}`, process.execPath]
+          : [process.execPath, 'cli.js', ...args];
+      execFile(file, argv, { cwd, env, timeout: 30_000 }, (error, out, err) => {
+        if (error?.signal) reject(new Error(`The CLI did not exit: ${String(args)}\n${err}`));
         else resolve({ code: Number(error?.code ?? 0), out, err });
       });
     });

@@ -18,20 +18,27 @@ const KILL_POINTS = [
 
 type KillPoint = (typeof KILL_POINTS)[number] | undefined;
 
-/** Places an order. If `killAt` is set, the process kills itself at that point. */
+/** On Windows, a process that kills itself looks like one that failed, so the parent does it. */
+function waitForKill(): Promise<never> {
+  process.once('disconnect', () => process.exit(1)); // Never outlive the parent.
+  process.send?.('ready');
+  return new Promise(() => {});
+}
+
+/** Places an order. If `killAt` is set, the process is killed at that point. */
 async function place(database: PGlite, orderId: string, killAt?: KillPoint): Promise<unknown> {
   const store = new PostgresStore({ client: database });
   const placeOnce = makeIdempotent(
     async (id: string) => {
       const tx = store.transaction();
       const { rows } = await tx.query('insert into orders (id) values ($1) returning n', [id]);
-      if (killAt === KILL_POINTS[0]) process.kill(process.pid, 'SIGKILL');
+      if (killAt === KILL_POINTS[0]) await waitForKill();
       return rows[0];
     },
     { namespace: '', key: (id) => id, store, transaction: true },
   );
   const placed = await placeOnce(orderId);
-  if (killAt === KILL_POINTS[1]) process.kill(process.pid, 'SIGKILL');
+  if (killAt === KILL_POINTS[1]) await waitForKill();
   return placed;
 }
 
@@ -59,9 +66,9 @@ export async function runPostgresDemo(): Promise<void> {
       console.log(`\nThe process placing ${id} is killed ${killAt}.`);
       await database.close(); // Only one process can open a PGlite database at a time.
       const child = fork(__filename, [folder, id, killAt]);
-      const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
-      const isKilled = process.platform === 'win32' ? code === 1 : signal === 'SIGKILL';
-      if (!isKilled) throw new Error('The worker exited before it could be killed');
+      child.once('message', () => child.kill('SIGKILL'));
+      const [, signal] = (await once(child, 'exit')) as [number | null, string | null];
+      if (signal !== 'SIGKILL') throw new Error('The worker exited before it could be killed');
 
       database = await PGlite.create(folder);
       await printState(database, 'after the kill', id);
