@@ -30,9 +30,8 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - run: npm ci
+      - run: npm ci # Also builds the package.
       - run: npm test
-      - run: npm run build
 
   full:
     name: .ci/run ${{ matrix.group }}

@@ -44,6 +44,8 @@ function configureMarkdown({ renderer: { rules }, utils }) {
 export default defineConfig({
   title: manifest.name,
   description: manifest.description,
+  // GitHub Pages serves the site under the repository's name, unless it has a custom domain.
+  base: new URL(process.env.DOCS_URL ?? 'http://localhost').pathname,
   srcDir: '.cache/pages',
   cacheDir: '.cache/vite',
   outDir: '../../.cache/docs',
