@@ -3,6 +3,14 @@
 # versions that Lambda offers. The clients are Node-API addons, so one build works with every
 # Node.js version.
 set -eu
+
+platform=$(node -p 'process.platform + " " + process.arch')
+if [ "$platform" != 'linux x64' ]; then
+  echo "The Lambda suite and the drill need Linux on x64, but this is $platform." >&2
+  echo 'Run them in a Linux x64 container or virtual machine, or let CI run them.' >&2
+  exit 1
+fi
+
 cd "$(dirname "$0")"
 mkdir -p ../../../.cache/lambda
 cache=$(cd ../../../.cache/lambda && pwd)
