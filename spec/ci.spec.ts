@@ -13,3 +13,11 @@ describe('the hosted workflow', () => {
     expect(matrix.group).to.have.members(groups);
   });
 });
+
+describe('the release workflow', () => {
+  it('pins its actions by commit', () => {
+    const actions = read('.github/workflows/release.yml').match(/(?<=uses: )\w\S+/g)!;
+
+    for (const action of actions) expect(action).to.match(/@[\da-f]{40}$/);
+  });
+});
