@@ -62,15 +62,15 @@ function createProtectedCall(input: CallInput): { call: Call; identity: Identity
   const { method, self, context } = input;
   assertReturnsResponse(input);
   assertNotDurableEvent(input);
-  const operation = method.getNamespace(self);
-  const namespace = addTenant(operation, context);
+  const methodNamespace = method.getNamespace(self);
+  const namespace = addTenant(methodNamespace, context);
   const identity = identifyOrReject(input, namespace);
   let call = createCall(input, namespace, identity.id);
   if (identity.returnsResponse) {
     const { recordResultIf = isFinalResponse } = call.settings;
     call = { ...call, settings: { ...call.settings, recordResultIf } };
   }
-  method.assertUniqueNamespace(self, operation, call);
+  method.assertUniqueNamespace(self, methodNamespace, call);
   return { call, identity };
 }
 

@@ -4,8 +4,8 @@ import type { DefaultOptions } from '../options.js';
 import { getClassDefaults, isWrapperClass } from './classes.js';
 import { getName, getUnbundledName, hasStableName } from './names.js';
 
-/** The part of a record ID that names the method, such as `Orders.place`. */
-export interface Operation {
+/** A namespace before the application, function and tenant are added, such as `Orders.place`. */
+export interface BaseNamespace {
   readonly name: string;
   /** Whether the user chose the name, with a `namespace` on the method or its declaring class. */
   readonly isExplicit?: boolean | undefined;
@@ -14,12 +14,12 @@ export interface Operation {
 }
 
 /** An inherited method also gets the instance's class name: `Orders.place/RushOrders`. */
-export function nameOperation(
+export function deriveBaseNamespace(
   { namespace }: Pick<DefaultOptions, 'namespace'>,
   methodName: string,
   declaringClass: object | undefined,
   subclasses: readonly object[],
-): Operation {
+): BaseNamespace {
   if (namespace === '') return { name: '' };
   const base =
     namespace === undefined
@@ -37,7 +37,7 @@ export function nameOperation(
 }
 
 /** An explicit `namespace` omits the Lambda function's name, so functions can share records. */
-export function addPrefixes({ name, isExplicit }: Operation): string {
+export function addPrefixes({ name, isExplicit }: BaseNamespace): string {
   if (name === '') return '';
   const application = processState.defaults.find(({ namespace }) => namespace)?.namespace;
   const lambdaFunction = !isExplicit && process.env['AWS_LAMBDA_FUNCTION_NAME'];
@@ -60,7 +60,7 @@ function explainRequiredNamespace(name: string): string | undefined {
   return process.env['NEXT_RUNTIME'] && '`next build` removes class names';
 }
 
-function deriveName(type: object | undefined, methodName: string): Operation {
+function deriveName(type: object | undefined, methodName: string): BaseNamespace {
   if (type === undefined) {
     const problem =
       'The method was called without its instance, so its class is unknown. Bind it, as in ' +
@@ -71,7 +71,7 @@ function deriveName(type: object | undefined, methodName: string): Operation {
   return { ...named, name: `${named.name}.${escapeName(methodName)}` };
 }
 
-function nameClass(type: object, fix: string): Operation {
+function nameClass(type: object, fix: string): BaseNamespace {
   const namespace = getClassDefaults(type)?.namespace;
   if (namespace) return { name: namespace, isExplicit: true };
   const problem = hasStableName(type)
