@@ -123,7 +123,7 @@ export function currentExecution(): CurrentExecution {
 function deriveDownstreamKey({ call }: Run, label: unknown): string {
   if (typeof label !== 'string' || label.trim() === '') {
     throw new TypeError(
-      `downstreamKey() in ${call.method} requires a label, such as downstreamKey('charge').`,
+      `downstreamKey() in ${call.methodLabel} requires a label, such as downstreamKey('charge').`,
     );
   }
   // Unprotected calls all have the empty ID, and must not share a downstream key.
@@ -138,15 +138,15 @@ function formatAsUuid(hash: string): string {
 }
 
 function deferWrites(run: Run, writes: readonly TransactWrite[]): void {
-  const { method, durable } = run.call;
+  const { methodLabel, durable } = run.call;
   if (run.hasSettled) {
     throw new TypeError(
-      `commitWith() was called after ${method} ended. Make sure that the method awaits the code that calls commitWith().`,
+      `commitWith() was called after ${methodLabel} ended. Make sure that the method awaits the code that calls commitWith().`,
     );
   }
   if (durable !== undefined) {
     throw new TypeError(
-      `${method} takes a durable context, so it cannot use commitWith(). ` +
+      `${methodLabel} takes a durable context, so it cannot use commitWith(). ` +
         'Move the writes to an idempotent method that does not take the durable context, ' +
         'and call that method inside context.step().',
     );
@@ -155,7 +155,7 @@ function deferWrites(run: Run, writes: readonly TransactWrite[]): void {
   if (Array.isArray(writes) && writes.length === 0) return;
   if (run.transaction !== undefined) {
     throw new TypeError(
-      `${method} sets the \`transaction\` option, so it cannot use commitWith(). Use only one of them.`,
+      `${methodLabel} sets the \`transaction\` option, so it cannot use commitWith(). Use only one of them.`,
     );
   }
   run.deferredWrites ??= new DeferredWrites(run.call);

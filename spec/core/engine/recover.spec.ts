@@ -3,10 +3,19 @@ import {
   currentExecution,
   Idempotent,
   IdempotencyPayloadMismatchError,
+  IdempotencyStoreError,
 } from '../../../lib/index.js';
 import { deferred } from '../../support/deferred.js';
 import { expectRejection } from '../../support/expect-rejection.js';
-import { dropRequest, delayUntil, loseResponse } from '../../support/intercepted-store.js';
+import {
+  beforeResponse,
+  dropRequest,
+  delayUntil,
+  loseResponse,
+  pass,
+  resend,
+  type Interceptor,
+} from '../../support/intercepted-store.js';
 import { captureWarnings } from '../../support/capture-warnings.js';
 import { IN_PROGRESS, PaymentFixture, type PayOptions } from './fixture.js';
 
@@ -95,6 +104,7 @@ describe('the `recover` option', () => {
 
       expect(await fixture.pay({ recover: () => ({ result }) })).to.equal(result);
       expect(fixture.eventTypes).to.deep.equal(['claimed', 'claimed', 'recovered', 'completed']);
+      expect(fixture.requests).to.deep.equal(['claim', 'claim', 'complete']);
       expect(await fixture.pay(failing)).to.equal(result);
       expect(await fixture.getRecord()).to.include({ expiresAtMs: fixture.clock.now() + 3600_000 });
     });
@@ -165,6 +175,24 @@ describe('the `recover` option', () => {
       expect(fixture.runs).to.equal(1);
     });
 
+    it('does not start the method if the claim was lost meanwhile', async () => {
+      await crash();
+      const retry = fixture.tryPay(slow);
+      await fixture.clock.advance(0);
+      fixture.memory.clear();
+
+      expect(await fixture.settleWithin(2 * LEASE_MS, retry)).to.equal(IN_PROGRESS);
+      expect(fixture.runs).to.equal(1);
+    });
+
+    it('calls it again if a waiting call still has its expired claim', async () => {
+      const lookups = [slow.recover, found.recover];
+      await crash();
+      const retry = fixture.pay({ recover: () => lookups.shift()!(), renewFor: 0, wait: 60 });
+
+      expect(await fixture.settleWithin(3 * LEASE_MS, retry)).to.equal('earlier receipt');
+    });
+
     it('does not trust a lookup that was aborted through its signal', async () => {
       const recover = () =>
         new Promise<null>((resolve) => {
@@ -194,6 +222,31 @@ describe('the `recover` option', () => {
       });
     }
 
+    it('keeps the key for one more lease if `recover` itself throws', async () => {
+      const recover = () => fixture.sleep(4000).then(failing.recover);
+      await crash();
+      await expectRejection(fixture.settleWithin(4000, fixture.pay({ recover })));
+
+      await fixture.clock.advance(LEASE_MS);
+
+      expect(await fixture.tryPay(found)).to.equal(IN_PROGRESS);
+    });
+
+    it('reports a claim that was lost before the failure only once', async () => {
+      const fail = async (): Promise<never> => {
+        fixture.memory.clear();
+        return fixture.sleep(LEASE_MS).then(failing.recover);
+      };
+      await crash();
+
+      for (const call of [() => fixture.pay({ recover: fail }), () => fixture.pay(found, fail)]) {
+        fixture.events.length = 0;
+        await expectRejection(fixture.settleWithin(LEASE_MS, call()));
+
+        expect(fixture.eventTypes).to.deep.equal(['claimed', 'claim-lost']);
+      }
+    });
+
     it("throws the method's error even if the store is down", async () => {
       fixture.store.next('renew', dropRequest());
 
@@ -207,15 +260,87 @@ describe('the `recover` option', () => {
         expiresAtMs: fixture.clock.now() + 14 * DAY_MS,
       });
     });
+  });
 
-    it('remembers the attempt if the response to a takeover is lost', async () => {
-      await crash();
-      fixture.store.next('claim', loseResponse());
-      await expectRejection(fixture.pay(found));
-      await expireLease();
+  describe('if the network fails during a first claim', () => {
+    const slowResponse = beforeResponse(expireLease);
 
-      expect(await fixture.pay(found)).to.equal('earlier receipt');
+    for (const [failure, claim, renew] of [
+      ['the response is lost', loseResponse(), pass],
+      ['the response is late, and its renewal fails', slowResponse, dropRequest()],
+      ['the response and its renewal are both late', slowResponse, slowResponse],
+    ] as const) {
+      it(`is not needed by the retry if ${failure}`, async () => {
+        fixture.store.next('claim', claim).next('renew', renew);
+        await expectRejection(fixture.pay(failing), IdempotencyStoreError);
+
+        expect(await fixture.pay(failing)).to.equal('receipt 1');
+      });
+    }
+
+    it('is not called if the client resends the claim', async () => {
+      fixture.store.next('claim', resend());
+
+      expect(await fixture.pay(failing)).to.equal('receipt 1');
+      expect(fixture.events[0]).to.include({ type: 'claimed', takeover: false });
     });
+
+    it('is not needed if the claim replaced an expired result', async () => {
+      await fixture.pay({ ...failing, ttl: 1 });
+      await expireLease();
+      fixture.store.next('claim', pass, loseResponse());
+      await expectRejection(fixture.pay(failing), IdempotencyStoreError);
+
+      expect(await fixture.pay(failing)).to.equal('receipt 2');
+    });
+
+    it('does not hold up the caller with more than one release', async () => {
+      fixture.store.next('claim', loseResponse()).always('release', dropRequest());
+
+      await expectRejection(fixture.settleWithin(0, fixture.pay(failing)), IdempotencyStoreError);
+      expect(fixture.requests).to.deep.equal(['claim', 'release']);
+    });
+
+    it('sends no release if the store has rejected the claim', async () => {
+      const details = { operation: 'claim', retryable: true, maybeApplied: false } as const;
+      fixture.store.next('claim', dropRequest(new IdempotencyStoreError('throttled', details)));
+
+      await expectRejection(fixture.pay(failing), IdempotencyStoreError);
+      expect(fixture.requests).to.deep.equal(['claim']);
+    });
+  });
+
+  describe('if the network fails during a takeover', () => {
+    /** Applies the takeover, but responds as a store whose separate read found no record. */
+    const denyTakeover: Interceptor = (forward) =>
+      forward().then(() => ({ claimed: false, record: undefined }));
+
+    beforeEach(() => crash());
+
+    for (const [failure, requests] of Object.entries({
+      'its response is lost': [loseResponse()],
+      'it seems to fail, and the next claim gets no response': [denyTakeover, loseResponse()],
+    })) {
+      it(`is called by the next retry if ${failure}`, async () => {
+        fixture.store.next('claim', pass, ...requests);
+        await expectRejection(fixture.pay(found), IdempotencyStoreError);
+        await expireLease();
+
+        expect(await fixture.pay(found)).to.equal('earlier receipt');
+      });
+    }
+
+    for (const [failure, request] of Object.entries({
+      'the client resends it': resend(),
+      'it seems to fail, and the next claim finds it': denyTakeover,
+    })) {
+      it(`is called if ${failure}`, async () => {
+        fixture.store.next('claim', pass, request);
+
+        expect(await fixture.pay(found)).to.equal('earlier receipt');
+        expect(fixture.events[1]).to.include({ type: 'claimed', takeover: true });
+      });
+    }
   });
 
   describe('with a changed payload', () => {
@@ -226,6 +351,61 @@ describe('the `recover` option', () => {
       await fixture.startCall({ ...notFound, ...original });
 
       expect(await fixture.tryPay({ ...notFound, ...changed })).to.equal(IN_PROGRESS);
+      expect(fixture.eventTypes).to.deep.equal(['claimed', 'in-progress']);
+    });
+
+    it('reports the takeover of the earlier attempt, and then a first claim', async () => {
+      await crash(original);
+
+      await fixture.pay({ ...notFound, ...changed });
+
+      const claims = fixture.events.filter((event) => event.type === 'claimed').slice(1);
+      expect(claims.map(({ takeover }) => takeover)).to.deep.equal([true, false]);
+    });
+
+    it('keeps the earlier attempt if the response to its takeover is lost', async () => {
+      await crash(original);
+      fixture.store.next('claim', pass, loseResponse());
+      await expectRejection(fixture.pay({ ...found, ...changed }), IdempotencyStoreError);
+      await expireLease();
+
+      expect(await fixture.pay({ ...found, ...original })).to.equal('earlier receipt');
+    });
+
+    it('keeps the earlier attempt if the lookup outlasts its lease', async () => {
+      const lookups = [() => fixture.sleep(LEASE_MS + 1).then(() => undefined), found.recover];
+      await crash(original);
+
+      const retry = fixture.tryPay({ recover: () => lookups.shift()!(), renewFor: 0, ...changed });
+
+      expect(await fixture.settleWithin(LEASE_MS + 1, retry)).to.equal(MISMATCH);
+    });
+
+    it('is not called for an expired result that the store refuses to replace', async () => {
+      await fixture.pay({ ...failing, ...original, ttl: 1 });
+      await expireLease();
+      const record = await fixture.getRecord();
+      const refuse = async () => ({ claimed: false, record });
+      fixture.store.next('claim', refuse, refuse);
+
+      expect(await fixture.pay({ ...failing, ...changed })).to.equal('receipt 2');
+    });
+
+    it('replaces an expired result without a lookup', async () => {
+      await fixture.pay({ ...failing, ...original, ttl: 1 });
+      await expireLease();
+
+      expect(await fixture.pay({ ...failing, ...changed })).to.equal('receipt 2');
+    });
+
+    it('is compared by a waiting call once the earlier attempt has succeeded', async () => {
+      const first = await fixture.startCall({ ...failing, ...original });
+      const retry = fixture.tryPay({ ...failing, ...changed, wait: 5 });
+      await fixture.clock.advance(1000);
+
+      first.resolve('receipt');
+
+      expect(await fixture.settleWithin(1000, retry)).to.equal(MISMATCH);
     });
 
     it('runs the new payload if the earlier attempt had no side effect', async () => {

@@ -27,12 +27,12 @@ function evaluate(predicate: ((value: unknown) => unknown) | undefined, value: u
   }
 }
 
-export function warnIfFailureResponse(result: unknown, { method, settings }: Call): void {
+export function warnIfFailureResponse(result: unknown, { methodLabel, settings }: Call): void {
   if (settings.recordResultIf !== undefined || evaluate(isFinalResponse, result) !== false) return;
   warnOnce(
-    method,
+    methodLabel,
     'MAYFLY_FAILURE_RECORDED',
-    `${method} returned what looks like a failure response, and retries will get the same response. ` +
+    `${methodLabel} returned what looks like a failure response, and retries will get the same response. ` +
       'Set `recordResultIf: isFinalResponse` to run the method again on a retry, or ' +
       '`recordResultIf: () => true` to silence this warning.',
   );
@@ -56,12 +56,12 @@ function isRedirect(thrown: unknown): boolean {
 }
 
 /** A redirect cannot count as a success: it may lead to a login page, with no work done. */
-export function warnIfRedirect(thrown: unknown, { method }: Call): void {
+export function warnIfRedirect(thrown: unknown, { methodLabel }: Call): void {
   if (!isRedirect(thrown)) return;
   warnOnce(
-    method,
+    methodLabel,
     'MAYFLY_RUNS_AGAIN',
-    `${method} threw a redirect, which releases the idempotency key like any other error, so a ` +
+    `${methodLabel} threw a redirect, which releases the idempotency key like any other error, so a ` +
       'retry will run the method again. Return from the method first, and then redirect.',
   );
 }

@@ -19,13 +19,13 @@ export async function warnIfReplayDiffers(
   storeOmission: CompleteResult,
   call: Call,
 ): Promise<void> {
-  const { method, settings } = call;
+  const { methodLabel, settings } = call;
   const omitted = storeOmission ?? completion.resultOmitted;
   const warn = (problem: string): void => {
     warnOnce(
-      `${method}:${problem}`,
+      `${methodLabel}:${problem}`,
       'MAYFLY_REPLAY_DIFFERS',
-      `A retry of ${method} will ${problem}`,
+      `A retry of ${methodLabel} will ${problem}`,
     );
   };
   if (omitted !== undefined) {
@@ -48,7 +48,8 @@ async function compareOnce(
   encoded: EncodedResult,
   call: Call,
 ): Promise<string | undefined> {
-  if (!markSeen('compared', `${call.method}:${listClassNames(result).join()}`)) return undefined;
+  if (!markSeen('compared', `${call.methodLabel}:${listClassNames(result).join()}`))
+    return undefined;
   return withCodecTimeout(compare(result, encoded, call), COMPARISON_TIMEOUT_MS, call);
 }
 

@@ -66,7 +66,7 @@ export function assertFitsInStep(checkpoint: Checkpoint, call: Call): void {
 /** Returns the saved outcome, or throws the saved error. */
 export async function restoreOutcome(checkpoint: Checkpoint, call: Call): Promise<CallOutcome> {
   const { status } = checkpoint;
-  const details = { method: call.method, id: call.id };
+  const details = { method: call.methodLabel, id: call.id };
   if (status === 'failed') throw toReplayedError(checkpoint.error);
   if (status === 'in-progress') {
     const { untilMs, retryAfterMs, ref } = checkpoint;

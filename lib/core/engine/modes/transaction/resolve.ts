@@ -29,7 +29,7 @@ export function resolveTransaction(
     ...(typeof option === 'object' && option),
     join,
     undeclaredArgs: typeof option === 'function' ? [] : args,
-    details: { method: call.method, id: call.id },
+    details: { method: call.methodLabel, id: call.id },
     getLimits: () => computeLimits(call),
   };
   return (work) =>
