@@ -9,6 +9,7 @@ import {
   IdempotencyInProgressError,
   IdempotencyPayloadMismatchError,
   makeIdempotent,
+  type ClaimRequest,
 } from '../../../lib/index.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { delayUntil } from '../../support/intercepted-store.js';
@@ -62,7 +63,7 @@ describe('an idempotent method', () => {
     ).to.equal('receipt 1');
   });
 
-  it('runs again only after the TTL expires, and replaces the record in one write', async () => {
+  it('runs again only after the TTL expires', async () => {
     await fixture.pay({ ttl: 0.5 });
     await fixture.clock.advance(500);
     expect(await fixture.pay()).to.equal('receipt 1');
@@ -70,7 +71,42 @@ describe('an idempotent method', () => {
 
     expect(await fixture.pay()).to.equal('receipt 2');
 
-    expect(fixture.requests.slice(-2)).to.deep.equal(['claim', 'complete']);
+    const takeover = fixture.store.seen.at(-2)?.args[0] as ClaimRequest;
+    expect(takeover.replacing).to.include({ status: 'COMPLETED' });
+    expect(takeover.expiredBeforeMs).to.equal(undefined);
+  });
+
+  it('replays for `clockSkew` after the TTL, because its clock may be ahead', async () => {
+    // Like DynamoDB, this store replaces an expired result without a second request.
+    fixture.store.always('claim', async (forward) => {
+      const { expiredBeforeMs = -Infinity } = fixture.store.seen.at(-1)?.args[0] as ClaimRequest;
+      const { expiresAtMs = Infinity } = (await fixture.getRecord()) ?? {};
+      if (expiresAtMs < expiredBeforeMs) fixture.memory.clear();
+      return forward();
+    });
+    await fixture.pay({ ttl: 10 });
+
+    await fixture.clock.advance(12_000);
+    expect(await fixture.pay({ clockSkew: 2 })).to.equal('receipt 1');
+    await fixture.clock.advance(1);
+    expect(await fixture.pay({ clockSkew: 2 })).to.equal('receipt 2');
+
+    expect(fixture.store.count('claim')).to.equal(3);
+  });
+
+  it('lets the database delete its claim after the TTL', async () => {
+    await fixture.startCall({ ttl: 60 });
+
+    expect(await fixture.getRecord()).to.include({ expiresAtMs: fixture.clock.now() + 60_000 });
+  });
+
+  it('marks a result as readable by `mayfly_aws` only if it has no namespace', async () => {
+    await fixture.pay({ namespace: '' });
+    await fixture.pay();
+
+    const [shared, own] = fixture.store.seen.filter(({ operation }) => operation === 'complete');
+    expect(shared?.args[0]).to.include({ interoperable: true });
+    expect(own?.args[0]).not.to.have.any.keys('interoperable', 'fingerprint');
   });
 
   it('uses its own TTL on a store that it shares with other methods', async () => {
