@@ -12,8 +12,8 @@ interface Output {
   readonly Attributes?: Item;
 }
 
-/** One store operation, made of one or more requests that share a timeout. */
-export class Operation {
+/** Sends the requests of one store operation, which share a timeout. */
+export class RequestSender {
   /** Whether DynamoDB may have applied any of the writes sent so far. */
   maybeApplied = false;
   private readonly abortController = new AbortController();
