@@ -9,6 +9,7 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { getErrorName, safeGet } from '../../core/values.js';
 import { createClientProvider } from './client.js';
+import { OLDER_SDK } from './failures.js';
 import type { ClientOptions, DynamoDBClientLike, TableLayoutOptions } from './options.js';
 import { TableLayout } from './table-layout.js';
 import { tableValidators, validateTableOptions } from './validation.js';
@@ -43,7 +44,7 @@ const MAX_WAIT_SECONDS = 60;
  * `DescribeTimeToLive` and `UpdateTimeToLive`, which your application's role does not need.
  *
  * @throws Error if an existing table has a different key schema, or if the table is not active
- * within 60 seconds. AWS SDK errors are rethrown unchanged.
+ * within 60 seconds. Errors from AWS are rethrown unchanged.
  *
  * @example
  * ```ts
@@ -89,7 +90,9 @@ async function createIfMissing(
     return true;
   } catch (error) {
     if (getErrorName(error) === 'ResourceInUseException') return false;
-    throw error;
+    const { pattern, reason, hint } = OLDER_SDK;
+    if (!pattern.test(String(error))) throw error;
+    throw new Error(`Could not create table ${TableName}: ${reason}. ${hint}`, { cause: error });
   }
 }
 

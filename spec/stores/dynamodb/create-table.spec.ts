@@ -109,4 +109,15 @@ describe('createIdempotencyTable', () => {
       expect(client.seen).to.have.lengthOf(0);
     }
   });
+
+  it('explains a client from an older copy of the AWS SDK', async () => {
+    // What a 3.848 client throws when it is given a newer command.
+    const message =
+      'serializerMiddleware is not found when adding endpointV2Middleware middleware before serializerMiddleware';
+    const client = new RecordingClient().next(() => Promise.reject(new Error(message)));
+
+    const error = await expectRejection(createIdempotencyTable({ table: 'idem', client }), Error);
+
+    expect(error.message).to.include('older copy of the AWS SDK').and.include('`clientConfig`');
+  });
 });
