@@ -1,5 +1,8 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect } from 'chai';
 import { DynamoDBStore } from '../../../lib/stores/dynamodb/index.js';
 import { IdempotencyStoreError } from '../../../lib/index.js';
@@ -52,6 +55,59 @@ describe('the default DynamoDB client', () => {
     );
   });
 
+  describe('after a minute without traffic', () => {
+    const sockets = new Set<Socket>();
+    const onSocket = (message: unknown) => sockets.add((message as { socket: Socket }).socket);
+    beforeEach(() => subscribe('net.client.socket', onSocket));
+    afterEach(() => {
+      unsubscribe('net.client.socket', onSocket);
+      sockets.clear();
+    });
+
+    /** Fires the sockets' timers, which no fake clock can control. */
+    function skipMinute(): void {
+      for (const socket of sockets) {
+        if (socket.timeout && socket.timeout <= 60_000) socket.emit('timeout');
+      }
+    }
+
+    it('does not use the connections that may have died meanwhile', async () => {
+      const batch = new Map<Socket, ServerResponse>();
+      await withFakeEndpoint(
+        ({ socket }, response) => {
+          if (batch.has(socket)) socket.destroy();
+          else if (batch.size === 10) response.end('{}');
+          else if (batch.set(socket, response).size === 10) {
+            for (const each of batch.values()) each.end('{}');
+          }
+        },
+        async (clientConfig) => {
+          const store = new DynamoDBStore({ table: 'idem', clientConfig });
+          await Promise.all(Array.from({ length: 10 }, () => store.get('a')));
+
+          skipMinute();
+
+          expect(await store.get('a')).to.equal(undefined);
+        },
+      );
+    });
+
+    it('keeps waiting for a response if `timeout` allows it', async () => {
+      let requests = 0;
+      await withFakeEndpoint(
+        (_request, response) => {
+          if (++requests === 1) skipMinute();
+          response.end('{}');
+        },
+        async (clientConfig) => {
+          await new DynamoDBStore({ table: 'idem', clientConfig, timeout: 200 }).get('a');
+
+          expect(requests).to.equal(1);
+        },
+      );
+    });
+  });
+
   it("opens more than the SDK's 50 connections if maxConcurrency is raised", async function () {
     this.timeout(30_000);
     const maxConcurrency = 60;
@@ -78,4 +134,20 @@ describe('the default DynamoDB client', () => {
       },
     );
   });
+});
+
+describe('a DynamoDB client that was destroyed', () => {
+  it('still sends requests, so a late call can store its result', () =>
+    withFakeEndpoint(
+      (_request, response) => response.end('{}'),
+      async (clientConfig) => {
+        const client = new DynamoDBClient(clientConfig);
+        const store = new DynamoDBStore({ table: 'idem', client });
+        await store.get('a');
+
+        client.destroy();
+
+        expect(await store.get('a')).to.equal(undefined);
+      },
+    ));
 });
