@@ -12,9 +12,11 @@ import {
   type RequestFailure,
 } from '../../core/store/request-failure.js';
 import { safeGet } from '../../core/values.js';
+import type { Adapter } from './adapters/adapter.js';
 import { getSqlState, listCauses } from './sql-state.js';
 
-type Rule = RequestFailure & { readonly pattern: RegExp };
+type Failure = RequestFailure & { readonly isClosed?: true };
+type Rule = Failure & { readonly pattern: RegExp };
 
 const PERMANENT = { retryable: false, maybeApplied: false };
 const TRANSIENT = { retryable: true, maybeApplied: false };
@@ -132,6 +134,16 @@ const SERVER_ERRORS: readonly Rule[] = [
 /** Matched against `code name message`, because some of pg's connection errors have no code. */
 const CLIENT_ERRORS: readonly Rule[] = [
   {
+    // The messages of pg, postgres.js, Kysely, Knex (also under MikroORM), TypeORM and Sequelize.
+    pattern:
+      /^CONNECTION_ENDED |^undefined \w*Error (Cannot use a pool after|driver has already been destroyed|Unable to acquire a connection|Driver not Connected|ConnectionManager.* was closed)/,
+    reason: 'the client is closed',
+    hint: 'Connect it at startup, and close it only after `drainIdempotency()` or, in NestJS, in `onApplicationShutdown`',
+    ...TRANSIENT,
+    outage: false,
+    isClosed: true,
+  },
+  {
     pattern: /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|P1001) |reach database server/,
     reason: 'PostgreSQL is unreachable ({code})',
     ...TRANSIENT,
@@ -160,14 +172,14 @@ const CLIENT_ERRORS: readonly Rule[] = [
     ...INDETERMINATE,
   },
   {
-    pattern: /^undefined Error (SASL: |The server does not support SSL|Cannot use a pool after)/,
+    pattern: /^undefined Error (SASL: |The server does not support SSL)/,
     reason: 'pg could not connect ({message})',
     ...TRANSIENT,
     outage: false,
   },
 ];
 
-export function classifyError(error: unknown): RequestFailure {
+export function classifyError(error: unknown): Failure {
   const state = getSqlState(error);
   // Only the driver's own error is quoted, because an ORM's wrapper can include the parameters.
   const causes = listCauses(error);
@@ -193,11 +205,15 @@ function summarizeError(error: unknown): string {
   return ['code', 'name', 'message'].map((name) => String(safeGet(error, name))).join(' ');
 }
 
-export function toStoreError(error: unknown, context: FailureContext): IdempotencyStoreError {
+export function toStoreError(
+  error: unknown,
+  context: FailureContext,
+  adapter: Adapter,
+): IdempotencyStoreError {
   const failure = classifyError(error);
+  const isFinal = failure.isClosed === true && adapter.neverReopens === true;
   // The claim proved the setup, so a "permanent" error is likely a failover or a password rotation.
-  const hasEnded = failure.reason.includes('Cannot use a pool after');
-  const retryable = !hasEnded && (failure.retryable || context.operation === 'complete');
+  const retryable = !isFinal && (failure.retryable || context.operation === 'complete');
   return createStoreError({ ...failure, retryable }, toCause(error), context);
 }
 

@@ -37,7 +37,7 @@ export class OwnTransaction<T> {
       if (this.result !== undefined) return;
       this.scope.state = 'rolling-back';
       if (error instanceof TypeError) throw error;
-      throw toStoreError(error, { operation: 'claim', id: details.id });
+      throw toStoreError(error, { operation: 'claim', id: details.id }, this.config.adapter);
     });
     if (this.result !== undefined) return this.finish(this.result);
     throw new TypeError(

@@ -64,6 +64,6 @@ export async function awaitOperation<T>(
   try {
     return await withStoreTimeout(work, config, limits);
   } catch (error) {
-    throw isIdempotencyError(error) ? error : toStoreError(error, context);
+    throw isIdempotencyError(error) ? error : toStoreError(error, context, config.adapter);
   }
 }

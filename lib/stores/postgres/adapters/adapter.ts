@@ -24,6 +24,8 @@ export interface Adapter<Db extends object = object> {
   readonly pool?: object | undefined;
   /** The pool's configured size, if the client makes it public. Not validated. */
   readonly poolSize?: unknown;
+  /** Whether closing is final. TypeORM, for one, reports an ended pg pool but can open another. */
+  readonly neverReopens?: true;
   readonly manager?: TransactionManager | undefined;
 }
 

@@ -37,6 +37,7 @@ export function createDrizzleAdapter(client: Drizzle): Adapter<Drizzle> {
     guard: (tx, scope) => (tx.session === client.session ? undefined : guardSession(tx, scope)),
     pool: client.$client,
     poolSize: client.$client?.options?.max,
+    neverReopens: true,
   };
 }
 

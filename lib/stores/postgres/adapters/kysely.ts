@@ -21,6 +21,7 @@ export function createKyselyAdapter(client: Kysely): Adapter<Kysely> {
       client.transaction().execute((tx) => work(tx.withPlugin(createGuardPlugin(scope)))),
     isTransaction: (value) =>
       implementsMethods(value, 'executeQuery') && safeGet(value, 'isTransaction') === true,
+    neverReopens: true,
   };
 }
 
