@@ -19,6 +19,8 @@ interface ProcessState {
   currentRun?: unknown;
   /** The calls that are running or still storing their outcome. */
   readonly unfinishedCalls: Set<{ readonly token: string; readonly store: unknown }>;
+  /** Whether a NestJS application is closing its connections while it still serves requests. */
+  isShuttingDown?: boolean;
   /** Identifies the warnings that were already emitted, by topic. */
   readonly warnings: Map<string, Set<string>>;
   /** Keyed by the class's decorator metadata, or by the class if it has none. */

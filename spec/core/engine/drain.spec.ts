@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { drainIdempotency, makeIdempotent } from '../../../lib/index.js';
 import { checkRetries } from '../../../lib/testing/index.js';
+import { processState } from '../../internals.js';
 import { captureWarnings } from '../../support/capture-warnings.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { dropRequest } from '../../support/intercepted-store.js';
@@ -64,5 +65,35 @@ describe('drainIdempotency', () => {
     await expectRejection(drainIdempotency({ timeout: -1 }), RangeError);
     await expectRejection(drainIdempotency({ timeoutMs: 5 } as never), TypeError);
     await expectRejection(drainIdempotency(5 as never), TypeError);
+  });
+});
+
+describe('a result that cannot be stored while NestJS shuts down', () => {
+  let fixture: PaymentFixture;
+
+  beforeEach(() => {
+    fixture = new PaymentFixture();
+    fixture.store.next('complete', dropRequest());
+    processState.isShuttingDown = true;
+  });
+
+  afterEach(() => {
+    processState.isShuttingDown = false;
+    fixture.close();
+  });
+
+  it('is returned at once, and stored in the background', async () => {
+    await captureWarnings(async () => {
+      expect(await fixture.settleWithin(0, fixture.pay())).to.equal('receipt 1');
+    });
+
+    expect(await fixture.settleWithin(5000, drainIdempotency())).to.equal(0);
+    expect(await fixture.getRecord()).to.include({ status: 'COMPLETED' });
+  });
+
+  it("is retried first with `onCompletionFailure: 'throw'`", async () => {
+    const paid = fixture.pay({ onCompletionFailure: 'throw' });
+
+    expect(await fixture.settleWithin(1000, paid)).to.equal('receipt 1');
   });
 });
