@@ -7,7 +7,7 @@ import {
   type PutItemCommandInput,
   type UpdateItemCommandInput,
 } from '@aws-sdk/client-dynamodb';
-import type { IdempotencyStore, SharedOptions } from '../../lib/index.js';
+import type { IdempotencyStore } from '../../lib/index.js';
 import { mayfly, powertools, steadykey, type Pool } from './packages.js';
 import { recordRequests } from './recording.js';
 import type { Table } from './servers.js';
@@ -31,12 +31,9 @@ export function withMayfly(store: IdempotencyStore, handler = placeOrder): Handl
 }
 
 /** Protects a handler outside Lambda, where there is no deadline and leases are renewed. */
-export function withMayflyOnServer(
-  store: IdempotencyStore,
-  options: Pick<SharedOptions, 'onStoreUnavailable' | 'onCompletionFailure' | 'wait'> = {},
-): Handler {
+export function withMayflyOnServer(store: IdempotencyStore): Handler {
   const key = (order: Order): string => order.orderId;
-  return mayfly.makeIdempotent(placeOrder, { ...options, key, namespace: 'orders', store });
+  return mayfly.makeIdempotent(placeOrder, { key, namespace: 'orders', store });
 }
 
 /**

@@ -14,10 +14,8 @@
  */
 import { availableParallelism } from 'node:os';
 import { selectedSections } from './arguments.js';
-import { measureBursts, measureOutages } from './sections/burst.js';
-import { countRequests, countWriteUnits } from './sections/cost.js';
+import { countWriteUnits } from './sections/cost.js';
 import { compareLibraryCpu, compareWholeClient } from './sections/cpu.js';
-import { measureHeap } from './sections/heap.js';
 import { compareLambda } from './sections/lambda.js';
 import { compareLatency } from './sections/latency.js';
 import { comparePostgres } from './sections/postgres.js';
@@ -32,10 +30,6 @@ const sections = {
   postgres: comparePostgres,
   lambda: compareLambda,
   units: countWriteUnits,
-  requests: countRequests,
-  heap: measureHeap,
-  burst: measureBursts,
-  outage: measureOutages,
 };
 
 async function main(): Promise<void> {

@@ -1,18 +1,11 @@
 /* What DynamoDB bills for. */
-import assert from 'node:assert/strict';
 import { randomInt, randomUUID } from 'node:crypto';
 import type { PutItemCommandOutput } from '@aws-sdk/client-dynamodb';
-import {
-  mayflyOnDynamoDB,
-  powertoolsOnDynamoDB,
-  withMayflyOnServer,
-  type DynamoDBContestant,
-} from '../contestants.js';
-import { mayfly } from '../packages.js';
+import { mayflyOnDynamoDB, powertoolsOnDynamoDB, type DynamoDBContestant } from '../contestants.js';
 import { recordRequests } from '../recording.js';
 import { reportCheck } from '../report.js';
 import { createTable } from '../servers.js';
-import { createOrder, repeat } from '../workload.js';
+import { createOrder } from '../workload.js';
 
 export async function countWriteUnits(): Promise<void> {
   for (const kilobytes of [10, 100]) {
@@ -47,30 +40,4 @@ async function meterFirstCall(protect: DynamoDBContestant, result: object): Prom
     units += ((await response) as PutItemCommandOutput).ConsumedCapacity!.CapacityUnits!;
   }
   return units;
-}
-
-export async function countRequests(): Promise<void> {
-  const table = await createTable();
-  const count = async (label: string, expected: number, work: () => Promise<unknown>) => {
-    const { length } = await recordRequests(table.client, work);
-    reportCheck(`Requests, ${label}`, String(length), `exactly ${expected}`, length === expected);
-  };
-  const place = mayflyOnDynamoDB(table);
-  const order = createOrder();
-  await count('first call', 2, () => place(order));
-  await count('replay', 1, () => place(order));
-
-  const retryWhileRunning = mayflyOnDynamoDB(table, (running) =>
-    count('in progress', 1, () =>
-      assert.rejects(place(running), mayfly.IdempotencyInProgressError),
-    ),
-  );
-  await retryWhileRunning(createOrder());
-
-  const placeOrWait = withMayflyOnServer(new mayfly.DynamoDBStore(table), { wait: 10 });
-  const duplicate = createOrder();
-  // Each duplicate sleeps until the first call has ended, and then asks the store once.
-  await count('200 duplicates with `wait`', 2 + 199, () =>
-    repeat(() => placeOrWait(duplicate), 200, 200),
-  );
 }

@@ -13,7 +13,7 @@ import { createOrder, type Handler } from '../workload.js';
 const mustNotRun: Handler = () => Promise.reject(new Error('A replay ran the method'));
 
 /** Returns calls that get recorded DynamoDB responses, so that only the library does any work. */
-export async function createOfflineCalls(protect: DynamoDBContestant) {
+async function createOfflineCalls(protect: DynamoDBContestant) {
   const { table, client } = await createTable();
   const order = createOrder();
   const online = protect({ table, client });

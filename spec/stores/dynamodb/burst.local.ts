@@ -1,4 +1,4 @@
-import { paginateScan } from '@aws-sdk/client-dynamodb';
+import { paginateScan, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
 import { expect } from 'chai';
 import type { RequestListener } from 'node:http';
 import { DynamoDBStore } from '../../../lib/stores/dynamodb/index.js';
@@ -58,13 +58,25 @@ describe(`${CALLS} simultaneous calls on DynamoDB`, function () {
   };
   for (const [outage, listener] of Object.entries(outages)) {
     it(`all fail within 15 seconds if the table ${outage}`, () =>
-      withFakeEndpoint(listener, async (clientConfig) => {
-        const startMs = Date.now();
-        const calls = startBurst(new DynamoDBStore({ table: 'down', clientConfig }), 'throw');
-
-        await Promise.all(calls.map((call) => expectRejection(call, IdempotencyStoreError)));
-
-        expect(Date.now() - startMs).to.be.below(15_000);
-      }));
+      withFakeEndpoint(listener, expectAllToFail));
   }
+
+  it('all fail within 15 seconds if the table is unreachable', async () => {
+    let stopped!: DynamoDBClientConfig;
+    await withFakeEndpoint(
+      () => undefined,
+      async (clientConfig) => void (stopped = clientConfig),
+    );
+
+    await expectAllToFail(stopped);
+  });
 });
+
+async function expectAllToFail(clientConfig: DynamoDBClientConfig): Promise<void> {
+  const startMs = Date.now();
+  const calls = startBurst(new DynamoDBStore({ table: 'down', clientConfig }), 'throw');
+
+  await Promise.all(calls.map((call) => expectRejection(call, IdempotencyStoreError)));
+
+  expect(Date.now() - startMs).to.be.below(15_000);
+}

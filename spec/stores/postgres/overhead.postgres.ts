@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
+import { makeIdempotent } from '../../../lib/index.js';
 import { readIntegerEnv } from '../../faults/support/random.js';
 import { TcpProxy } from '../../support/tcp-proxy.js';
 import { createPlace, insertWithSql, withSweeps } from './orders.js';
@@ -54,6 +55,20 @@ function formatMedian(samples: readonly Sample[]): string {
   const sorted = samples.map(({ elapsedMs }) => elapsedMs).sort((a, b) => a - b);
   return `${sorted[Math.floor(sorted.length / 2)]!.toFixed(2)} ms`;
 }
+
+describe('The overhead of a call without a transaction', () => {
+  const db = new TestDatabase();
+
+  it('is two statements, or one for a replay', async () => {
+    const pool = db.pool();
+    const measure = createMeter(pool);
+    const options = { namespace: 'pay', key: () => 'o-1', store: db.store({}, pool) };
+    const pay = makeIdempotent(async () => 'receipt', options);
+
+    expect(await measure(pay)).to.include({ statements: 2 });
+    expect(await measure(pay)).to.include({ statements: 1 });
+  });
+});
 
 describe('The overhead of a transactional call', function () {
   this.timeout(600_000);
