@@ -6,6 +6,7 @@ import { withPgTransaction } from './pg-transaction.js';
 import { INSERT_ORDER, load, type TestDatabase } from './test-database.js';
 
 type Work = (tx: any) => Promise<unknown>;
+type Database = Pick<TestDatabase, 'url' | 'pool'>;
 
 /** A connected client library, and how an application would use it. */
 export interface ClientFixture {
@@ -21,7 +22,7 @@ export interface ClientFixture {
 }
 
 /** `max` is the size of the pool, which is 10 by default. */
-type Connect = (db: TestDatabase, max?: number) => ClientFixture | Promise<ClientFixture>;
+type Connect = (db: Database, max?: number) => ClientFixture | Promise<ClientFixture>;
 
 /** For libraries whose client and transactions both have `transaction(work)`. */
 function withTransactionMethod(client: any) {
@@ -32,7 +33,7 @@ function withTransactionMethod(client: any) {
   };
 }
 
-function connectPg(db: TestDatabase, max?: number, options = {}): ClientFixture {
+function connectPg(db: Database, max?: number, options = {}): ClientFixture {
   const client = db.pool({ max });
   return {
     options: { client, ...options },
@@ -54,7 +55,7 @@ async function insertWithDrizzle(tx: any, id: string): Promise<number> {
   return (await tx.insert(orders).values({ id }).returning())[0].n;
 }
 
-function connectPrisma(db: TestDatabase, max?: number): ClientFixture {
+function connectPrisma(db: Database, max?: number): ClientFixture {
   // ts-node cannot resolve the re-export in `@prisma/client`.
   const { PrismaClient } = load('./node_modules/.prisma/client/index.js');
   const { PrismaPg } = load('@prisma/adapter-pg');
@@ -67,7 +68,7 @@ function connectPrisma(db: TestDatabase, max?: number): ClientFixture {
   };
 }
 
-async function connectTypeOrm({ url }: TestDatabase, poolSize?: number): Promise<ClientFixture> {
+async function connectTypeOrm({ url }: Database, poolSize?: number): Promise<ClientFixture> {
   const { DataSource, EntitySchema } = load('typeorm');
   const columns = { n: { type: 'int', primary: true, generated: true }, id: { type: 'text' } };
   const entities = [new EntitySchema({ name: 'orders', columns })];

@@ -38,7 +38,7 @@ describe('A closed PostgreSQL client', () => {
   async function connect(name: string) {
     // The suite's own pools would be closed a second time.
     const pool = () => new (load('pg').Pool)({ connectionString: db.url });
-    const fixture = await clients[name]!({ url: db.url, pool } as TestDatabase);
+    const fixture = await clients[name]!({ url: db.url, pool });
     const { client } = fixture.options;
     const store = new PostgresStore(fixture.options);
     const id = randomUUID();
