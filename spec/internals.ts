@@ -19,7 +19,3 @@ export type { WarningCode } from '../lib/core/configuration/warnings.js';
 
 // Lets specs run the pause before a takeover on their own clock.
 export { realTime } from '../lib/core/real-time.js';
-
-// Lets specs pin the stored formats without a database.
-export { TableLayout } from '../lib/stores/dynamodb/table-layout.js';
-export { encodeId, encodeOutcome } from '../lib/stores/postgres/records.js';
