@@ -57,7 +57,7 @@ describe('the frozen format of a namespace', () => {
     @Idempotent({ key })
     async send(_id: string): Promise<void> {}
   }
-  const getId = (self: Billing) => getRecordId(self.send, ['k'], self);
+  const getId = (self: { send(id: string): Promise<void> }) => getRecordId(self.send, ['k'], self);
   const invoices = new Invoices();
 
   it('that comes from a class and its member', () => {

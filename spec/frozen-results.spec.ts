@@ -147,6 +147,7 @@ describe("the frozen format of a NestJS application's result", () => {
   let app: INestApplicationContext;
   before(async () => {
     const module = IdempotencyModule.forRoot({ store: new MemoryStore() });
+    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- NestJS declares its options as a class
     app = await NestFactory.createApplicationContext(module, { logger: false });
   });
   after(async () => {
@@ -183,7 +184,7 @@ describe("the frozen format of a NestJS application's result", () => {
   }
 
   it('shares its registry and injection token with other copies of the package', () => {
-    expect(globalThis).to.have.property(registry as never);
+    expect(globalThis).to.have.property(registry);
     expect(IDEMPOTENCY_STORE).to.equal(Symbol.for('mayfly-idempotency.nestjs.store'));
   });
 });
