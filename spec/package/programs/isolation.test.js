@@ -26,3 +26,11 @@ test('asynchronous fake timers renew the lease and expire the result', async () 
 
   expect(work).toHaveBeenCalledTimes(2);
 }, 60_000);
+
+test('an automatic mock of a store gets an error that points to MemoryStore', async () => {
+  const { makeIdempotent } = require('mayfly-idempotency');
+  const { DynamoDBStore } = jest.createMockFromModule('mayfly-idempotency/dynamodb');
+  const run = makeIdempotent(jest.fn(), { namespace: 'mocked', store: new DynamoDBStore() });
+
+  await expect(run('o-1')).rejects.toThrow(/claim\(\) must return .* `new MemoryStore\(\)`/);
+}, 60_000);
