@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { Controller, Post } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
-import { Idempotent, observeIdempotency } from 'mayfly-idempotency';
+import { Idempotent, observeIdempotency, type IdempotencyStore } from 'mayfly-idempotency';
 import { IdempotencyModule } from 'mayfly-idempotency/nestjs';
 import { idempotencyTableSql, PostgresStore } from 'mayfly-idempotency/postgres';
 import { DataSource } from 'typeorm';
@@ -17,7 +17,7 @@ describe('a server that closes its database client in onModuleDestroy', () => {
   beforeEach(async () => {
     dataSource = new DataSource({ type: 'postgres', url: process.env.DATABASE_URL });
     await dataSource.initialize();
-    await dataSource.query(idempotencyTableSql({ table }));
+    await dataSource.query(idempotencyTableSql(table));
     events = [];
     stopObserving = observeIdempotency(({ type }) => void events.push(type));
   });
@@ -28,7 +28,7 @@ describe('a server that closes its database client in onModuleDestroy', () => {
   });
 
   /** Closes the client during a late request, and resolves when that request has its response. */
-  async function shutDown(store: PostgresStore<object>, closeClient: () => Promise<void>) {
+  async function shutDown(store: IdempotencyStore, closeClient: () => Promise<void>) {
     const [started, closed, answered] = [deferred(), deferred(), deferred()];
     let receipt: string | undefined;
 
