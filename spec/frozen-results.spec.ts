@@ -272,18 +272,18 @@ describe('the frozen format of durable steps', () => {
       store.seed({ id: 'pay#o-1', status: 'COMPLETED', ...record });
 
       await Promise.allSettled([execute(saved, store, () => 'ran again', options)]);
-      const resumed = execute(
+      const resumed = await execute(
         { 'child idempotent': checkpoint },
         new MemoryStore(),
         () => 'ran again',
         options,
-      );
+      ).catch((thrown: unknown) => thrown);
 
       expect(saved).to.deep.include({
         'step idempotency-claim': checkpoint,
         'child idempotent': checkpoint,
       });
-      expect(await resumed.catch((thrown: unknown) => thrown)).to.deep.include(outcome);
+      expect(resumed).to.deep.include(outcome);
     });
   }
 });
