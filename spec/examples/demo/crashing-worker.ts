@@ -3,11 +3,11 @@ import { configureIdempotency } from '../../../lib/index.js';
 import { logIdempotencyEvents } from './journal.js';
 import { Orders } from './orders.js';
 import { charge } from './provider.js';
-import type { CrashPlan } from './scenarios.js';
+import { LEASE_SECONDS, type CrashPlan } from './scenarios.js';
 
 const { order, method, killAfter } = JSON.parse(process.argv[2] ?? '') as CrashPlan;
 
-configureIdempotency({ lease: 2 }); // The default of 15 seconds would make the demo slow.
+configureIdempotency({ lease: LEASE_SECONDS });
 logIdempotencyEvents();
 process.once('disconnect', () => process.exit(1)); // Never outlive the parent.
 
