@@ -33,6 +33,8 @@ const TIMEOUT_MS = 30_000;
 export class Environment {
   /** The output of the process and every error that it reported. */
   logs = '';
+  /** The last error that the process reported, as Lambda returns it to the caller. */
+  lastError: string | undefined;
   readonly #configuration: Configuration;
   readonly #api = createServer((request, response) => void this.#serve(request, response));
   #process: ChildProcess | undefined;
@@ -125,6 +127,7 @@ export class Environment {
     } else {
       // An invocation or initialization error. Its headers end up in traces.
       this.logs += `${request.rawHeaders.join('\n')}\n${body}\n`;
+      this.lastError = body;
       this.#outcome.resolve({ errorType: (JSON.parse(body) as { errorType: string }).errorType });
     }
     response.writeHead(202).end();

@@ -12,6 +12,7 @@ export interface OrderEvent {
 export interface Receipt {
   orderId: string;
   chargeId: string;
+  placedAt: string;
 }
 
 export class OrderHandler {
@@ -25,6 +26,9 @@ export class OrderHandler {
   async place(event: OrderEvent, _context: Context): Promise<Receipt> {
     const { downstreamKey, commitWith } = currentExecution(); // Call this before the first await.
     const { orderId, customerId, amountCents } = event;
+    if (!Number.isSafeInteger(amountCents) || amountCents <= 0) {
+      throw new RangeError('amountCents must be a positive integer');
+    }
 
     // A retry after a crash sends the same key, so the provider does not charge again.
     const charge = await this.payments.charge({ customerId, amountCents }, downstreamKey('charge'));
@@ -44,7 +48,7 @@ export class OrderHandler {
         },
       },
     ]);
-    return { orderId, chargeId: charge.id };
+    return { orderId, chargeId: charge.id, placedAt: new Date().toISOString() };
   }
 
   /** Places the order in each message, and reports the messages that SQS must deliver again. */

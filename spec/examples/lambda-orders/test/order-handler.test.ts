@@ -9,7 +9,7 @@ const context = { getRemainingTimeInMillis: () => 30_000 } as Context;
 const order = { orderId: 'o-1', customerId: 'c-1', amountCents: 2000 };
 
 /** Like the real provider, this fake makes one charge per idempotency key. */
-class FakePayments {
+class InMemoryPayments {
   readonly charges = new Map<string, { id: string }>();
 
   charge = async (_payment: Payment, idempotencyKey: string) => {
@@ -32,13 +32,13 @@ function toSqsEvent(orders: OrderEvent[]): SQSEvent {
 
 describe('OrderHandler', () => {
   let saved: unknown[];
-  let payments: FakePayments;
+  let payments: InMemoryPayments;
   let handler: OrderHandler;
   let restore: () => void;
 
   beforeEach(() => {
     saved = [];
-    payments = new FakePayments();
+    payments = new InMemoryPayments();
     handler = new OrderHandler(payments, 'orders');
     const store = new MemoryStore({ applyWrites: writes => saved.push(...writes) });
     restore = overrideIdempotency({ store });
@@ -46,11 +46,19 @@ describe('OrderHandler', () => {
   afterEach(() => restore());
 
   it('returns the first receipt to a retry', async () => {
-    await handler.place(order, context);
+    const first = await handler.place(order, context);
     const retry = await handler.place(order, context);
 
-    expect(retry).to.deep.equal({ orderId: 'o-1', chargeId: 'ch-1' });
+    expect(retry).to.deep.equal(first);
     expect(saved).to.have.length(1);
+  });
+
+  it('charges nothing for an invalid amount, and accepts the corrected order', async () => {
+    const error = await handler.place({ ...order, amountCents: 0 }, context).catch(e => e);
+    expect(error).to.be.instanceOf(RangeError);
+    expect(payments.charges.size).to.equal(0);
+
+    expect(await handler.place(order, context)).to.include({ chargeId: 'ch-1' });
   });
 
   it('places only the new orders in an SQS batch', async () => {
@@ -67,7 +75,7 @@ describe('OrderHandler after a failure', () => {
   it('charges once and saves once', async () => {
     await checkRetries(effect => {
       const saved: unknown[] = [];
-      const payments = new FakePayments();
+      const payments = new InMemoryPayments();
       const charge = effect('charge', payments.charge);
       return {
         call: () => new OrderHandler({ charge }, 'orders').place(order, context),

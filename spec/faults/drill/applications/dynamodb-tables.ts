@@ -9,7 +9,7 @@ export class DynamoDBTables {
 
   constructor(
     directUrl: string,
-    private readonly wiring: Wiring,
+    private readonly wiring: Pick<Wiring, 'name' | 'storeUrl'>,
   ) {
     this.client = createLocalClient(directUrl);
   }

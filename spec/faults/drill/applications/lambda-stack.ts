@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { template } from '../../../examples/sam-template.js';
+import { runtime, template } from '../../../examples/sam-template.js';
 import { Environment } from '../../../integrations/lambda/environment.js';
-import { lambdaRuntimes } from '../../../integrations/lambda/runtimes.js';
 import type {
   Answer,
   Deployment,
@@ -16,10 +15,7 @@ import type { DynamoDBTables } from './dynamodb-tables.js';
 import { directInvocation, sqs, type Trigger } from './lambda-triggers.js';
 
 const POLL_MS = 50;
-const { Handler, Runtime, Timeout } = template.Resources.PlaceOrder.Properties;
-const runtime = lambdaRuntimes.find(
-  ({ nodeMajor, client }) => Runtime === `nodejs${nodeMajor}.x` && client === '4.0.2',
-)!;
+const { Handler, Timeout } = template.Resources.PlaceOrder.Properties;
 
 interface Delivery {
   readonly order: Order;
