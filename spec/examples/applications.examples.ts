@@ -1,24 +1,16 @@
 import { expect } from 'chai';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { getExpectedTable, getPolicyStatement } from '../infrastructure/expected.js';
 import type { Project } from '../package/project.js';
 import { startPostgresServer } from '../support/engines/postgres-server.js';
 import { freePort } from '../support/engines/redis-server.js';
 import { installExample } from './install-example.js';
+import { readBlocks } from './readme.js';
 import { bundleFunction, template } from './sam-template.js';
 
-/** Returns the shell blocks in one section of an example's README. */
-function readCommands(project: Project, heading: string): string[] {
-  const readme = readFileSync(join(project.folder, 'README.md'), 'utf8');
-  const section = readme.split(/^## /m).find((text) => text.startsWith(heading))!;
-  return Array.from(section.matchAll(/```sh\n([^`]+)/g), ([, commands]) => commands!);
-}
-
 function runTests(project: Project): Promise<string> {
-  return project.run('sh', '-ec', readCommands(project, 'Running the tests').join(''));
+  return project.run('sh', '-ec', readBlocks(project, 'Running the tests').join(''));
 }
 
 describe('the lambda-orders example', () => {
@@ -95,7 +87,7 @@ describe('the nestjs-payments example', () => {
   it('answers the requests in its README', async () => {
     const database = await startPostgresServer();
     cleanups.push(() => database.stop());
-    const [startProvider, startServer, sendOrders] = readCommands(project, 'Running the server');
+    const [startProvider, startServer, sendOrders] = readBlocks(project, 'Running the server');
     const providerPort = await freePort();
     const provider = await openTerminal(startProvider!, { PORT: `${providerPort}` });
     const serverPort = await freePort();
@@ -106,8 +98,9 @@ describe('the nestjs-payments example', () => {
 
     const output = await project.run('sh', '-ec', sendOrders!.replace(':3000', `:${serverPort}`));
 
-    const receipt = '{"orderId":1,"chargeId":"ch-1"} 201';
-    expect(output.split('\n', 2)).to.deep.equal([receipt, receipt]);
+    const [first, second] = output.split('\n');
+    expect(first).to.match(/^{"orderId":1,"chargeId":"ch-.+"} 201$/);
+    expect(second).to.equal(first);
     expect(output.match(/\d+$/gm)).to.deep.equal(sendOrders!.match(/(?<=# )\d+/g));
     expect((await provider.close()).match(/^Charged .*/gm)).to.deep.equal(['Charged 2000 cents']);
   });

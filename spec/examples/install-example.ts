@@ -3,8 +3,8 @@ import { basename, join } from 'node:path';
 import { packTarball, Project } from '../package/project.js';
 
 /** Copies an example to an empty folder, and installs it with the packed library. */
-export async function installExample(name: string): Promise<Project> {
-  const project = new Project(name);
+export async function installExample(name: string, folder = name): Promise<Project> {
+  const project = new Project(folder);
   cpSync(join(__dirname, name), project.folder, {
     recursive: true,
     filter: (path) => !['node_modules', 'dist'].includes(basename(path)),

@@ -1,5 +1,6 @@
 // A payment provider for trying the example. It keeps its charges in memory, and makes a new one
 // for every request. Delete this file when you connect a real provider.
+import { randomUUID } from 'node:crypto';
 import { createServer, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import type { Charge, Payment } from './payment-provider';
@@ -18,7 +19,7 @@ async function answer(request: IncomingMessage): Promise<[status: number, body: 
     console.log(`Declined ${payment.amountCents} cents`);
     return [402, {}];
   }
-  const charge = { ...payment, id: `ch-${charges.length + 1}` };
+  const charge = { ...payment, id: `ch-${randomUUID()}` };
   charges.push(charge);
   console.log(`Charged ${payment.amountCents} cents`);
   return [201, { id: charge.id }];

@@ -1,4 +1,11 @@
-import { BadRequestException, Controller, Inject, Post, Req } from '@nestjs/common';
+import {
+  BadRequestException,
+  Controller,
+  Inject,
+  Post,
+  Req,
+  UnprocessableEntityException,
+} from '@nestjs/common';
 import { currentExecution, Idempotent } from 'mayfly-idempotency';
 import { header } from 'mayfly-idempotency/http';
 import { IDEMPOTENCY_STORE } from 'mayfly-idempotency/nestjs';
@@ -37,9 +44,16 @@ export class OrdersController {
 
     const charge = await this.payments.charge({ reference, customerId, amountCents });
     const { rows } = await tx.query(
-      'insert into orders (customer_id, amount_cents, charge_id) values ($1, $2, $3) returning id',
+      `insert into orders (customer_id, amount_cents, charge_id) values ($1, $2, $3)
+       on conflict (charge_id) do nothing returning id`,
       [customerId, amountCents, charge.id],
     );
+    // A key that is reused after `ttl` has its old reference, so `recover` can find the old charge.
+    if (rows.length === 0) {
+      throw new UnprocessableEntityException(
+        'This Idempotency-Key belongs to an earlier order. To place a new order, send a new key',
+      );
+    }
     return { orderId: rows[0].id, chargeId: charge.id };
   }
 }

@@ -34,7 +34,10 @@ export class PaymentProvider {
     return response.json();
   }
 
-  /** Finds a successful charge. A failed lookup must throw, or the retry would charge again. */
+  /**
+   * Finds the newest successful charge, because a key that is reused after `ttl` also has an older
+   * one. A failed lookup must throw, or the retry would charge again.
+   */
   async findCharge(reference: string): Promise<Charge | undefined> {
     const query = new URLSearchParams({ reference });
     const response = await fetch(`${process.env.PAYMENTS_URL}/charges?${query}`, {
@@ -42,6 +45,6 @@ export class PaymentProvider {
     });
     if (!response.ok) throw new Error(`The lookup failed with status ${response.status}`);
     const charges: Charge[] = await response.json();
-    return charges[0];
+    return charges.at(-1); // This provider lists the oldest first.
   }
 }

@@ -32,7 +32,7 @@ class FakeProvider {
   };
 
   findCharge = async (reference: string) =>
-    this.charges.find((charge) => charge.reference === reference);
+    this.charges.filter((charge) => charge.reference === reference).at(-1);
 }
 
 describe('POST /orders', () => {

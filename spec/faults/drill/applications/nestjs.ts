@@ -28,11 +28,16 @@ export async function buildNestjsExample(storeUrl: string): Promise<Application>
     storeUrl,
     providerHasKeys: false,
     handlesDeclines: true,
-    deploy: (wiring) => deploy(project.folder, storeUrl, wiring),
+    deploy: (wiring) => deployNestjsExample(project.folder, storeUrl, wiring),
   };
 }
 
-async function deploy(folder: string, directUrl: string, wiring: Wiring): Promise<Deployment> {
+/** Migrates a new schema, and starts two servers from the built example in `folder`. */
+export async function deployNestjsExample(
+  folder: string,
+  directUrl: string,
+  wiring: Wiring,
+): Promise<Deployment> {
   const load: <Name extends keyof Packages>(name: Name) => Packages[Name] = createRequire(
     join(folder, 'package.json'),
   );
