@@ -1,9 +1,9 @@
 /* Starts to place an order, then hangs until the parent process kills it. */
 import { configureIdempotency } from '../../../lib/index.js';
 import { logIdempotencyEvents } from './journal.js';
-import { Orders } from './orders.js';
+import { LEASE_SECONDS, Orders } from './orders.js';
 import { charge } from './provider.js';
-import { LEASE_SECONDS, type CrashPlan } from './scenarios.js';
+import type { CrashPlan } from './scenarios.js';
 
 const { order, method, killAfter } = JSON.parse(process.argv[2] ?? '') as CrashPlan;
 
