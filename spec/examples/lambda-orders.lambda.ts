@@ -100,7 +100,9 @@ describe("the checks in the Lambda example's README, with the default parameters
   });
 
   it('accepts a corrected order right after an error', async () => {
-    await runCheck('2.');
+    const [, corrected, duplicate] = await runCheck('2.');
+
+    expect(duplicate).to.equal(corrected);
   });
 
   it('runs only one of two simultaneous orders', async () => {
