@@ -36,7 +36,8 @@ describe('recovery in the nestjs-payments example, on PostgreSQL', () => {
     const providerUrl = await provider.start();
     const wiring = { name, storeUrl: database.url, providerUrl, log: () => {} };
     deployment = await deployNestjsExample(project.folder, database.url, wiring);
-    const pg = createRequire(join(project.folder, 'package.json'))('pg');
+    const load = createRequire(join(project.folder, 'package.json'));
+    const pg = load('pg') as { readonly Client: new (options: object) => Client };
     client = new pg.Client({ connectionString: database.url, options: `-c search_path=${name}` });
     await client.connect();
   });
@@ -51,7 +52,7 @@ describe('recovery in the nestjs-payments example, on PostgreSQL', () => {
     const options = { signal: AbortSignal.timeout(30_000), isBurst: true };
     return deployment.send({ id: 'c-1', amountCents: 2000 }, options).then(
       ({ chargeId }) => chargeId,
-      (error: Error) => error.message,
+      (error: unknown) => String(error),
     );
   }
 
