@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import { findMethod } from '../method/method.js';
 import { describeValue, isClass } from '../values.js';
-import type { AnyFunction } from './wrap-method.js';
+import type { AnyFunction, MetadataFunctions } from './wrap-method.js';
 
 /** The symbol that Lambda's `awslambda.streamifyResponse` sets on a streaming handler. */
 const LAMBDA_STREAMING = Symbol.for('aws.lambda.runtime.handler.streaming');
@@ -38,9 +38,7 @@ export function createNotAMethodError(name: unknown): TypeError {
  * which could be promises.
  */
 export function assertReturnsPromise(target: object, name: string | symbol, where: string): void {
-  const { getOwnMetadata } = Reflect as {
-    readonly getOwnMetadata?: (key: string, target: object, member: string | symbol) => unknown;
-  };
+  const { getOwnMetadata } = Reflect as MetadataFunctions;
   const type = getOwnMetadata?.('design:returntype', target, name);
   if (typeof type !== 'function' || type === Object) return;
   const prototype = type.prototype as { then?: unknown } | undefined;

@@ -35,9 +35,9 @@ export function wrapMethod(fn: AnyFunction, method: Method, instance?: unknown):
 }
 
 /** The reflect-metadata functions that we use. They exist only if the application loads it. */
-interface MetadataFunctions {
+export interface MetadataFunctions {
   readonly getOwnMetadataKeys?: (target: object) => unknown[];
-  readonly getOwnMetadata?: (key: unknown, target: object) => unknown;
+  readonly getOwnMetadata?: (key: unknown, target: object, member?: string | symbol) => unknown;
   readonly defineMetadata?: (key: unknown, value: unknown, target: object) => void;
 }
 
