@@ -9,7 +9,7 @@ import type { IdempotencyStore } from '../store/idempotency-store.js';
 interface ProcessState {
   /** The options of the `configureIdempotency` calls that still have an effect, latest first. */
   defaults: readonly DefaultOptions[];
-  /** Has the options of each `configureIdempotency` call until it is undone. Later is higher. */
+  /** The priority of each `configureIdempotency` call that is not undone. The latest is highest. */
   readonly priorities: WeakMap<DefaultOptions, number>;
   /** The options of each active `overrideIdempotency` call, latest first. */
   testOverrides: readonly DefaultOptions[];

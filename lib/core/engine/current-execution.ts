@@ -8,10 +8,7 @@ import type { Run } from './steps/run.js';
 
 /** A handle to one attempt of an idempotent method. You can pass it to any other code. */
 export interface CurrentExecution {
-  /**
-   * The ID of the idempotency record. Empty if the `when` or `enabled` option disabled idempotency
-   * for this call.
-   */
+  /** The record ID. Empty if the `when` or `enabled` option disabled idempotency for this call. */
   readonly id: string;
   /**
    * The idempotency key as it appears in {@link id}. An object or a very long key appears as

@@ -1,10 +1,7 @@
 /** What `runIdempotent` returns. Check `status` to see whether there is a result. */
 export type Outcome<R> =
   | {
-      /**
-       * This call ran the function, or the `recover` callback found the result of an earlier
-       * attempt that did not finish.
-       */
+      /** This call ran the function, or `recover` found the result of an unfinished attempt. */
       readonly status: 'executed';
       readonly result: R;
     }

@@ -57,7 +57,7 @@ export function canonicalHash(value: unknown, name?: string): string {
   return hash('sha256', canonicalJson(value, name));
 }
 
-/** Serializes one value and tracks the current path for error messages. */
+/** Tracks the current path for error messages. */
 class JsonWriter {
   private readonly ancestors: object[] = [];
   private readonly path: (string | number)[] = [];

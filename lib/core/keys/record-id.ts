@@ -66,7 +66,7 @@ export function assertNamespace(namespace: unknown, where: string): void {
   }
 }
 
-/** Escapes the ID's separators in the name of a class, or tenant. */
+/** Escapes the ID's separators in the name of a class, method or tenant. */
 export function escapeName(name: string): string {
   return name.replace(/[%#@]/g, encodeURIComponent);
 }

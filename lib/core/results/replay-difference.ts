@@ -36,7 +36,6 @@ export function describeReplayDifference(
   return leaksOnly ? undefined : first;
 }
 
-/** Names the classes of the instances in a result. */
 export function listClassNames(result: unknown): string[] {
   const objects = [...collectObjects(result, (object) => 'toJSON' in object)];
   const instances = objects.filter((object) => !isPlainObject(object) && !Array.isArray(object));

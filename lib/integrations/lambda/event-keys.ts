@@ -1,12 +1,7 @@
 import { IdempotencyKeyError } from '../../core/errors.js';
 import { escapePlaceholders } from '../../core/keys/key-validation.js';
 
-/*
- * These functions return idempotency keys that stay the same when AWS redelivers an event. If a
- * producer sends the same data twice, the two events have different keys.
- *
- * The parameter types list only the fields that are read, so `@types/aws-lambda` is not required.
- */
+// The parameter types list only the fields that are read, so `@types/aws-lambda` is not required.
 
 /** A Lambda event with a `Records` array. */
 export interface EventWithRecords<R> {

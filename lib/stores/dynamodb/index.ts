@@ -1,6 +1,5 @@
 /**
- * The DynamoDB store and a helper that creates its table. If you only need to name a table, set the
- * `table` option or `MAYFLY_IDEMPOTENCY_TABLE` instead, and the library creates the store for you.
+ * The DynamoDB store and a helper that creates its table.
  *
  * @module mayfly-idempotency/dynamodb
  */
