@@ -19,7 +19,7 @@ interface ProcessState {
   currentRun?: unknown;
   /** The calls that are running or still storing their outcome. */
   readonly unfinishedCalls: Set<{ readonly token: string; readonly store: unknown }>;
-  /** Whether a NestJS application is closing its connections while it still serves requests. */
+  /** Whether a NestJS application may have closed its connections while calls still run. */
   isShuttingDown?: boolean;
   /** Identifies the warnings that were already emitted, by topic. */
   readonly warnings: Map<string, Set<string>>;

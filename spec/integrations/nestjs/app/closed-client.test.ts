@@ -1,7 +1,15 @@
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Controller, Post } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
-import { Idempotent, observeIdempotency, type IdempotencyStore } from 'mayfly-idempotency';
+import {
+  Idempotent,
+  makeIdempotent,
+  MemoryStore,
+  observeIdempotency,
+  type IdempotencyStore,
+} from 'mayfly-idempotency';
+import { replayCache } from 'mayfly-idempotency/cache';
 import { IdempotencyModule } from 'mayfly-idempotency/nestjs';
 import { idempotencyTableSql, PostgresStore } from 'mayfly-idempotency/postgres';
 import { DataSource } from 'typeorm';
@@ -87,5 +95,45 @@ describe('a server that closes its database client in onModuleDestroy', () => {
     expect(receipt).toBe('receipt');
     expect(eventsUntilAnswer).toEqual(['claimed', 'store-error', 'completion-failed']);
     expect(events.at(-1)).toBe('completed');
+  });
+});
+
+describe('a call whose first completion fails', () => {
+  /** Starts an application. `pay` resolves to the record's status when its caller is answered. */
+  async function start(hooks: object = {}) {
+    const memory = new MemoryStore();
+    // The module does not wait for a bare MemoryStore.
+    const store = replayCache(memory, { max: 1 });
+    const { complete } = store;
+    store.complete = () => {
+      store.complete = complete;
+      return Promise.reject(new Error('Connection is closed.'));
+    };
+    const app = await Test.createTestingModule({
+      imports: [IdempotencyModule.forRoot({ store })],
+      providers: [{ provide: 'HOOKS', useValue: hooks }],
+    }).compile();
+    await app.init();
+    const pay = makeIdempotent(() => sleep(200), { namespace: randomUUID(), key: () => 'o-1' });
+    return { app, pay: () => pay().then(() => memory.records()[0]?.status) };
+  }
+
+  it('is answered at once in the last phase of a shutdown, as a queue worker needs', async () => {
+    let status: Promise<unknown> | undefined;
+    const { app, pay } = await start({ beforeApplicationShutdown: () => void (status = pay()) });
+
+    await app.close();
+
+    expect(await status).toBe('INPROGRESS');
+  });
+
+  it('is retried first if only an earlier application has failed to shut down', async () => {
+    const earlier = await start({
+      beforeApplicationShutdown: () => Promise.reject(new Error('a bug')),
+    });
+    await earlier.app.close().catch(() => undefined);
+    const { app, pay } = await start();
+
+    expect(await pay().finally(() => app.close())).toBe('COMPLETED');
   });
 });
