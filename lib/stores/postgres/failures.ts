@@ -211,7 +211,8 @@ export function toStoreError(
   adapter: Adapter,
 ): IdempotencyStoreError {
   const failure = classifyError(error);
-  const isFinal = failure.isClosed === true && adapter.neverReopens === true;
+  // A caller can retry a claim in another process, but only this one can finish its call.
+  const isFinal = failure.isClosed && adapter.neverReopens && context.operation !== 'claim';
   // The claim proved the setup, so a "permanent" error is likely a failover or a password rotation.
   const retryable = !isFinal && (failure.retryable || context.operation === 'complete');
   return createStoreError({ ...failure, retryable }, toCause(error), context);

@@ -69,7 +69,8 @@ describe('A closed PostgreSQL client', () => {
 
       const retry = pay(async () => 'second receipt');
 
-      const { message } = await expectRejection(retry, IdempotencyStoreError);
+      const { message, retryable } = await expectRejection(retry, IdempotencyStoreError);
+      expect(retryable, 'another process can run the call').to.equal(true);
       expect(message).to.include('the client is closed').and.include('drainIdempotency()');
     });
   }
