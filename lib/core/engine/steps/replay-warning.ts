@@ -48,8 +48,8 @@ async function compareOnce(
   encoded: EncodedResult,
   call: Call,
 ): Promise<string | undefined> {
-  if (!markSeen('compared', `${call.methodLabel}:${listClassNames(result).join()}`))
-    return undefined;
+  const classNames = listClassNames(result).join();
+  if (!markSeen('compared', `${call.methodLabel}:${classNames}`)) return undefined;
   return withCodecTimeout(compare(result, encoded, call), COMPARISON_TIMEOUT_MS, call);
 }
 
