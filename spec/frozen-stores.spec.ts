@@ -11,6 +11,7 @@ import type { Claim, Completion, IdempotencyRecord, IdempotencyStore } from '../
 import { createIdempotencyTable, DynamoDBStore } from '../lib/stores/dynamodb/index.js';
 import { idempotencyTableSql, PostgresStore } from '../lib/stores/postgres/index.js';
 import { RedisStore } from '../lib/stores/redis/index.js';
+import { encodeOutcome } from './internals.js';
 import { startDynalite } from './support/engines/dynalite.js';
 import type { Engine } from './support/engines/engine.js';
 import { RecordingClient } from './support/recording-client.js';
@@ -219,6 +220,24 @@ describe('the frozen format of a PostgreSQL row', () => {
       '{"completedAtMs":4102444800500,"result":"\\"é🎉\\""}',
     ]);
     expect(await store.get(record.id)).to.deep.equal(record);
+  });
+
+  it('whose outcome escapes every UTF-16 code unit above ASCII, alone or among others', async () => {
+    const units = Array.from({ length: 0x10000 }, (_, code) => String.fromCharCode(code));
+    const escaped = units.map((unit, code) =>
+      code < 0x80 ? JSON.stringify(unit).slice(1, -1) : `\\u${code.toString(16).padStart(4, '0')}`,
+    );
+    const toOutcome = (text: string) => `{"completedAtMs":4102444800500,"result":"${text}"}`;
+
+    const firstWrongCode = units.findIndex(
+      (result, code) => encodeOutcome({ ...finished, result }) !== toOutcome(escaped[code]!),
+    );
+    await save(store, { ...finished, id: 'every unit', result: units.join('') });
+    const sql = "select outcome::text = $1 as matches from idempotency where id = 'every unit'";
+    const { rows } = await database.query(sql, [toOutcome(escaped.join(''))]);
+
+    expect(firstWrongCode).to.equal(-1);
+    expect(rows).to.deep.equal([{ matches: true }]);
   });
 
   it('with an ID that a text column cannot hold', async () => {

@@ -8,6 +8,9 @@ export { openBackend } from '../lib/cli/backends/open.js';
 // The RFC 8785 specs compare the canonical JSON, but the public API exposes only its hash.
 export { canonicalJson } from '../lib/core/keys/canonical-json.js';
 
+// Lets a spec check how each of 65,536 characters is stored, without a query for each.
+export { encodeOutcome } from '../lib/stores/postgres/records.js';
+
 // Lets specs replace the default DynamoDB store, and run the store contract on it.
 export { defaultStores, getDefaultStore } from '../lib/core/configuration/default-store.js';
 

@@ -1,8 +1,11 @@
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { IdempotencyStoreError, makeIdempotent, type CallOptions } from '../../../lib/index.js';
 import { PostgresStore } from '../../../lib/stores/postgres/index.js';
+import { bundleWorker } from '../../faults/support/bundle-worker.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { clients, type ClientFixture } from './clients.js';
+import type { WorkerPlan } from './large-result-worker.js';
 import { TestDatabase } from './test-database.js';
 
 const NOTE = 'Café 注文 🎉';
@@ -78,6 +81,31 @@ describe('a database whose encoding is WIN1252', () => {
         expect((await fail()).message).to.include(NOTE);
         expect(runs).to.equal(1);
       });
+    });
+  }
+});
+
+describe('a result of 10 MB, in a process with a 128 MB heap', () => {
+  const db = new TestDatabase();
+  const start = bundleWorker(join(__dirname, 'large-result-worker.ts'), {
+    bareSdk: true,
+    nodeOptions: ['--max-old-space-size=128'],
+  });
+
+  for (const [script, text] of Object.entries({
+    Latin: 'order accepted ',
+    Cyrillic: 'заказ принят ',
+  })) {
+    it(`is stored and replayed if it is ${script} text`, async () => {
+      const count = Math.round(10_000_000 / Buffer.byteLength(text));
+      const plan: WorkerPlan = { url: db.url, packagesPath: __filename, text, count };
+      const options = { namespace: 'report', key: () => text, store: db.store() };
+
+      expect((await start(plan).ended).failure).to.equal(undefined);
+      const replayed = await makeIdempotent(async () => 'ran again', options)();
+
+      // A failed `equal` would print both strings.
+      expect(replayed === text.repeat(count), 'the retry gets the stored result').to.equal(true);
     });
   }
 });
