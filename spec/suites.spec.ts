@@ -1,11 +1,14 @@
 /* A test file with the wrong suffix would never run, and nothing else would report it. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect } from 'chai';
 import { globSync } from 'glob';
 import { scripts } from '../package.json';
+import { createTableVariables } from './stores/dynamodb/endpoints.js';
 import { contributing, root } from './support/docs/pages.js';
+import { runCommand } from './support/run-command.js';
 
 interface MochaConfig {
   readonly spec?: string | string[];
@@ -80,5 +83,33 @@ describe('the suites', function () {
     const listed = contributing.text.match(/(?<=\| `\*)\.\w+\.ts(?=` \|)/g);
 
     expect(listed).to.have.members([...used]);
+  });
+
+  it("ignore the caller's table, switches and AWS profile", async () => {
+    const home = mkdtempSync(path.join(tmpdir(), 'home-'));
+    mkdirSync(path.join(home, '.aws'));
+    writeFileSync(path.join(home, '.aws/config'), '[default]\nuse_fips_endpoint = true\n');
+    // Each of these settings, and the file above, would fail one of the specs below.
+    const settings = {
+      ...createTableVariables('http://127.0.0.1:1', 'real'),
+      MAYFLY_IDEMPOTENCY_DISABLED: '1',
+      AWS_PROFILE: 'shop',
+      AWS_EC2_METADATA_DISABLED: 'true', // Keeps a failing run on loopback.
+      NODE_ENV: 'development',
+      HOME: home,
+    };
+    const command = [
+      ...[process.execPath, 'node_modules/mocha/bin/mocha.js', '--bail'],
+      ...['--grep', 'README.md: the test|with only MAYFLY_IDEMPOTENCY_TABLE|anonymous subclasses'],
+      'spec/docs/code-blocks.spec.ts',
+      'spec/core/configuration/default-store.spec.ts',
+      'spec/core/method/collisions.spec.ts',
+    ];
+
+    const output = await runCommand(root, command, settings).finally(() =>
+      rmSync(home, { recursive: true }),
+    );
+
+    expect(output).to.match(/injected store.*with only MAYFLY.*anonymous subclasses/s);
   });
 });

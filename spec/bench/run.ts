@@ -12,6 +12,7 @@
  *
  *   node --cpu-prof -r ts-node/register/transpile-only spec/bench/run.ts cpu
  */
+import '../support/clear-environment.js';
 import { availableParallelism } from 'node:os';
 import { selectedSections } from './arguments.js';
 import { countWriteUnits } from './sections/cost.js';

@@ -27,6 +27,7 @@ describe('DynamoDB Local', function () {
       const env = {
         PATH: process.env['PATH'],
         AWS_CONFIG_FILE: '/dev/null',
+        MAYFLY_IDEMPOTENCY_DISABLED: '1', // The command must ignore this switch.
         npm_config_update_notifier: 'false',
         ...createTableVariables(unrelated.running.engine.endpoint, unrelated.table),
       };

@@ -4,6 +4,9 @@ import Mocha from 'mocha';
 import type { Engine } from '../../support/engines/engine.js';
 import { describeService } from './service-suite.js';
 
+// This suite needs the caller's AWS settings, so it cannot load clear-environment.ts.
+delete process.env['MAYFLY_IDEMPOTENCY_DISABLED'];
+
 const client = new DynamoDBClient();
 const tables: string[] = [];
 
