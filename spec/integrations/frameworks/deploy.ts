@@ -31,7 +31,11 @@ export interface Scenario extends Pick<Settings, 'server' | 'rabbitMq'> {
   /** @default A BullMQ queue */
   readonly queue?: OrderQueue;
   readonly edits?: readonly Edit[];
-  /** The time from SIGTERM to SIGKILL. Shorten it for a control that never stops. */
+  /** @default 'SIGTERM' */
+  readonly signal?: Settings['signal'];
+  /** The time from the signal to the provider's responses. */
+  readonly chargeMs?: number;
+  /** The time from the signal to SIGKILL. Shorten it for a control that never stops. */
   readonly graceMs?: number;
   readonly signalsTwice?: boolean;
 }
@@ -48,16 +52,23 @@ const CHARGE_MS = 300;
 const SLOW_CHARGE_MS = 1500;
 
 /**
- * Stops a busy process with SIGTERM, and then lets the next version retry what it left.
+ * Stops a busy process with a signal, and then lets the next version retry what it left.
  *
  * @returns `exit` is the exit code or the fatal signal. `interrupted` counts the orders that were
  * charged, but not acknowledged or answered.
  */
 export async function deploy(scenario: Scenario) {
-  const { server, rabbitMq, edits = [], graceMs = 30_000 } = scenario;
-  const [redis, provider] = await Promise.all([startRedisServer(), startProvider()]);
+  const {
+    server,
+    rabbitMq,
+    edits = [],
+    signal = 'SIGTERM',
+    chargeMs = CHARGE_MS,
+    graceMs = 30_000,
+  } = scenario;
+  const [redis, provider] = await Promise.all([startRedisServer(), startProvider(chargeMs)]);
   const queue = scenario.queue ?? openBullMqQueue(redis.port);
-  const settings = { server, rabbitMq, redisPort: redis.port, providerUrl: provider.url };
+  const settings = { server, rabbitMq, signal, redisPort: redis.port, providerUrl: provider.url };
   const child = spawn(process.execPath, { cwd: __dirname });
   const exited = once(child, 'close');
   let output = '';
@@ -78,9 +89,9 @@ export async function deploy(scenario: Scenario) {
     const request = server && sendThroughLoadBalancer(Number(/started (\d+)/.exec(output)![1]));
     await waitUntil(() => provider.charges.length === (rabbitMq ? 10 : 1) + (server ? 1 : 0));
 
-    child.kill('SIGTERM');
+    child.kill(signal);
     await waitUntil(() => output.includes('stopping') || child.signalCode !== null);
-    if (scenario.signalsTwice) child.kill('SIGTERM');
+    if (scenario.signalsTwice) child.kill(signal);
     // The provider falls silent a second early, so that SIGKILL never comes between two charges.
     provider.respondFor(graceMs - 1000);
     const killer = setTimeout(() => child.kill('SIGKILL'), graceMs);
@@ -107,13 +118,13 @@ export async function deploy(scenario: Scenario) {
 }
 
 /** A payment provider that charges at once, but responds only after `respondFor`. */
-async function startProvider() {
+async function startProvider(chargeMs: number) {
   const charges: string[] = [];
   const endMs = deferred<number>();
   const server = createServer(async ({ url }, response) => {
     charges.push(url!.slice(1));
     // One of RabbitMQ's ten handlers outlasts the others.
-    const delayMs = charges.length === 10 ? SLOW_CHARGE_MS : CHARGE_MS;
+    const delayMs = charges.length === 10 ? SLOW_CHARGE_MS : chargeMs;
     const silentFromMs = await endMs.promise;
     await sleep(delayMs);
     if (Date.now() < silentFromMs) response.end('receipt');

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { guide } from '../../support/docs/pages.js';
 import type { Edit } from '../../support/docs/run-guide-example.js';
 import { CLEAN, deploy } from './deploy.js';
 
@@ -28,5 +29,21 @@ describe('how-it-works.md: the shutdown recipe, with a server and a BullMQ worke
 
     expect(recipe).to.deep.equal(CLEAN);
     expect(control).to.include({ exit: 'SIGTERM', doubleCharges: 2 });
+  });
+
+  // PM2's signal and its default of 1,600 ms: https://pm2.keymetrics.io/docs/usage/signals-clean-restart/
+  it('finishes the request and the job under PM2 if it listens for SIGINT and has `kill_timeout`', async () => {
+    const graceMs = Number(/`kill_timeout: (\d+)`/.exec(guide('how-it-works.md').text)![1]);
+    const restart = { server: 'fastify', signal: 'SIGINT', chargeMs: 2000, graceMs } as const;
+    const edits: Edit[] = [["'SIGTERM'", "'SIGINT'"]];
+    const [recipe, withoutListener, withoutKillTimeout] = await Promise.all([
+      deploy({ ...restart, edits }),
+      deploy(restart),
+      deploy({ ...restart, edits, graceMs: 1600 }),
+    ]);
+
+    expect(recipe).to.deep.equal(CLEAN);
+    expect(withoutListener).to.include({ exit: 'SIGINT', doubleCharges: 2 });
+    expect(withoutKillTimeout).to.include({ exit: 'SIGKILL', doubleCharges: 2 });
   });
 });

@@ -12,6 +12,7 @@ export interface Settings {
   readonly server?: 'express' | 'fastify' | undefined;
   /** Runs the RabbitMQ consumer instead of the BullMQ worker. */
   readonly rabbitMq?: { readonly url: string; readonly losesChannel: boolean } | undefined;
+  readonly signal: 'SIGTERM' | 'SIGINT';
   readonly redisPort: number;
   readonly providerUrl: string;
 }
@@ -35,11 +36,11 @@ export async function main(recipes: Recipes, settings: Settings): Promise<void> 
 
   const pay = () => recipes.billing.charge({ id: 'web', amount: 5 });
   const server = settings.server && (await startServer(settings.server, pay));
-  const { rabbitMq } = settings;
+  const { rabbitMq, signal } = settings;
   const connection = rabbitMq && (await (await import('amqplib')).connect(rabbitMq.url));
   const channel = await connection?.createChannel();
   const worker = channel ? await recipes.startConsumer(channel) : recipes.startWorker(address);
-  if (rabbitMq?.losesChannel) process.once('SIGTERM', () => void channel!.close());
+  if (rabbitMq?.losesChannel) process.once(signal, () => void channel!.close());
 
   recipes.shutDownOnSigterm(
     server,
@@ -47,7 +48,7 @@ export async function main(recipes: Recipes, settings: Settings): Promise<void> 
     worker,
   );
   // Without the recipe, a listener would keep the signal from ending the process.
-  if (process.listenerCount('SIGTERM') > 0) process.once('SIGTERM', () => console.log('stopping'));
+  if (process.listenerCount(signal) > 0) process.once(signal, () => console.log('stopping'));
   console.log(`started ${(server?.address() as AddressInfo | undefined)?.port}`);
 }
 

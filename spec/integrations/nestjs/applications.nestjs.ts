@@ -22,6 +22,7 @@ for (const version of VERSIONS) {
       const project = await buildProject(version);
       await runCommand(project, [`../node_modules/.bin/${version.runner}`, ...version.args], {
         DATABASE_URL: database.url,
+        NESTJS_MAJOR: String(version.major),
       });
     });
   });

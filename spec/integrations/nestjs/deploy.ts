@@ -28,6 +28,7 @@ const CHARGES_BEFORE_STOP = {
   'keep-alive requests': 20,
   'clients that hang up': 10,
   'a busy worker': 10,
+  'a worker with slow jobs': 6,
   'messages with two calls': 10,
   'a 4-second job': 3,
   'a 12-second job': 3,
@@ -206,8 +207,15 @@ class Server {
 
 /** Keeps the server busy until it exits. Resolves to the orders that nobody will send again. */
 async function startWork(work: Work, server: Server, queue: Queue): Promise<string[]> {
-  if (work === 'a busy worker') {
-    const createJob = () => ({ name: 'charge', data: { orderId: randomUUID() } });
+  if (work.includes('worker')) {
+    const prefix = work === 'a worker with slow jobs' ? 'slow-' : '';
+    const createJob = () => ({ name: 'charge', data: { orderId: prefix + randomUUID() } });
+    // Staggers the worker's five slots, so that they are never all between two slow jobs.
+    for (let count = 1; prefix && count < 5; count++) {
+      await queue.addBulk([createJob()]);
+      await server.waitFor('charged', (ids) => ids.length >= count);
+      await sleep(800);
+    }
     await queue.addBulk(Array.from({ length: 400 }, createJob));
     await server.exited;
     return (await queue.getCompleted()).map(({ data }) => data.orderId);

@@ -35,6 +35,9 @@ const WORK = [
 /** A microservice handler whose calls take four seconds each, with the guide's grace period. */
 const TWO_CALLS = { work: 'messages with two calls', gracePeriodMs: 30_000 } as const;
 
+/** A worker whose jobs take four seconds each, with the guide's grace period. */
+const SLOW_JOBS = { work: 'a worker with slow jobs', gracePeriodMs: 30_000 } as const;
+
 const MISTAKES = {
   'the hooks are not enabled': {
     work: 'clients that hang up',
@@ -103,7 +106,7 @@ describe('docker stop', () => {
 
     describe(`on NestJS ${version.major}, following nestjs.md`, () => {
       const works = [...WORK, 'keep-alive requests', 'a 12-second job'] as const;
-      for (const setup of [...works.map((work) => ({ work })), TWO_CALLS]) {
+      for (const setup of [...works.map((work) => ({ work })), TWO_CALLS, SLOW_JOBS]) {
         const getOutcome = addRow({ ...GUIDE, ...setup });
 
         it(`does no harm to ${setup.work}`, async () => {
@@ -121,6 +124,18 @@ describe('docker stop', () => {
           expect((await getOutcome()).repeated).to.be.above(0);
         });
       }
+
+      const openWorker = { ...HOOKS_ONLY, ...SLOW_JOBS };
+      const getDrained = addRow({ ...openWorker, skips: ['stopping work'] });
+      const getUndrained = addRow({ ...openWorker, closesIn: 'no hook' });
+      it('is killed during a job if an open worker keeps the drain waiting', async () => {
+        const [drained, undrained] = [await getDrained(), await getUndrained()];
+
+        expect(drained.neededSigkill).to.equal(true);
+        expect(Math.min(drained.killed, drained.repeated), 'killed and repeated').to.be.above(0);
+        expect(undrained).to.include({ ...NO_HARM, neededSigkill: false });
+        expect(undrained.charged).to.be.above(0);
+      });
     });
   }
 });

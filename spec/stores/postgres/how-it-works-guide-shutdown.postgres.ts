@@ -5,10 +5,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { makeIdempotent, MemoryStore } from '../../../lib/index.js';
 import { namedExamples } from '../../support/docs/examples.js';
+import { guide } from '../../support/docs/pages.js';
 import { runExample } from '../../support/docs/run-example.js';
-import { processState } from '../../internals.js';
+import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
+import { processState, realTime } from '../../internals.js';
 import { deferred } from '../../support/deferred.js';
 import { listen } from '../../support/listen.js';
+import { mock } from '../../support/mock.js';
 import { INSERT_ORDER, load, TestDatabase, type PgPool } from './test-database.js';
 
 interface Recipe {
@@ -18,15 +21,22 @@ interface Recipe {
 describe('how-it-works.md: the shutdown recipe', () => {
   const db = new TestDatabase();
   beforeEach(() => processState.unfinishedCalls.clear()); // Earlier specs leave calls running.
-  afterEach(() => process.removeAllListeners('SIGTERM'));
+  afterEach(() => {
+    process.removeAllListeners('SIGTERM');
+    mock.restoreAll();
+  });
+
+  function createPool(): PgPool {
+    const { Pool } = load('pg') as { readonly Pool: new (options: object) => PgPool };
+    return new Pool({ connectionString: db.url });
+  }
 
   /** Starts a shop whose records outlive its pool, as they do in DynamoDB. */
   async function startShop(omitted?: RegExp) {
     const code = namedExamples.get('shutdown')!;
     if (omitted !== undefined) expect(code).to.match(omitted);
     const { exports } = await runExample(code.replace(omitted ?? '', ''), { load });
-    const { Pool } = load('pg') as { readonly Pool: new (options: object) => PgPool };
-    const pool = new Pool({ connectionString: db.url });
+    const pool = createPool();
     const [charged, closed] = [deferred(), deferred()];
     const charges: string[] = [];
     const pay = makeIdempotent(
@@ -84,6 +94,47 @@ describe('how-it-works.md: the shutdown recipe', () => {
   it('waits for a call whose client has hung up', async () => {
     expect(await stopAfterHangUp()).to.deep.equal({ charges: 1, orders: 1 });
     expect(await stopAfterHangUp(/await (?=drainIdempotency)/)).to.include({ charges: 2 });
+  });
+
+  /** The call's 24 seconds pass on a simulated clock, which only the drain's waits advance. */
+  async function stopDuringLongCall(...edits: Edit[]) {
+    const recipe = await runGuideExample<Recipe>('how-it-works.md', '// shutdown.ts', { edits });
+    const [pool, orderId, responded, closed] = [createPool(), randomUUID(), deferred(), deferred()];
+    let charges = 0;
+    const pay = makeIdempotent(
+      async (database: PgPool) => {
+        charges++;
+        await responded.promise;
+        await database.query(INSERT_ORDER, [orderId]);
+      },
+      { namespace: 'pay', key: () => orderId, store: new MemoryStore() },
+    );
+    const first = Promise.allSettled([pay(pool)]);
+    const finish = () => {
+      responded.resolve();
+      return first;
+    };
+    let elapsedMs = 0;
+    mock.method(realTime, 'uptimeMs', () => elapsedMs);
+    mock.method(realTime, 'sleep', async (ms: number) => {
+      if ((elapsedMs += ms) >= 24_000) await finish();
+    });
+    process.removeAllListeners('SIGTERM');
+    recipe.shutDownOnSigterm(undefined, () => pool.end().then(closed.resolve));
+
+    process.emit('SIGTERM');
+    await closed.promise;
+    await finish();
+    await pay(db.shared);
+    return { charges, orders: (await db.count(orderId))!['orders'] };
+  }
+
+  it('waits for a call of 24 seconds only with a longer `timeout`', async () => {
+    const options = /`(\{ timeout: \d+ \})`/.exec(guide('how-it-works.md').text)![1]!;
+    const longerTimeout: Edit = ['drainIdempotency()', `drainIdempotency(${options})`];
+
+    expect(await stopDuringLongCall(longerTimeout)).to.deep.equal({ charges: 1, orders: 1 });
+    expect(await stopDuringLongCall()).to.include({ charges: 2 });
   });
 
   it('waits between two calls only if the whole handler is idempotent', async () => {

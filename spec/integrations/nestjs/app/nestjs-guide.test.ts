@@ -1,7 +1,18 @@
 import { randomUUID } from 'node:crypto';
-import { Body, Controller, Post, Req, type Type } from '@nestjs/common';
+import {
+  Body,
+  Controller,
+  Module,
+  Post,
+  Req,
+  UseGuards,
+  type MiddlewareConsumer,
+  type NestModule,
+  type Type,
+} from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { Idempotent, makeIdempotent, MemoryStore } from 'mayfly-idempotency';
+import { DynamoDBStore } from 'mayfly-idempotency/dynamodb';
 import {
   IDEMPOTENCY_STORE,
   IdempotencyModule,
@@ -122,6 +133,54 @@ describe('nestjs.md', () => {
     expect(await countCharges({})).toBe(1);
     expect(await countCharges({ store: new MemoryStore() })).toBe(2);
     expect(await countCharges({ namespace: 'worker' })).toBe(2);
+  });
+
+  it("a guard's or middleware's error is a 500 on NestJS 12, and names the table on 11", async () => {
+    // The store quotes AWS's message for a denied request, which has the table's ARN.
+    const denied = Object.assign(new Error('Not authorized on resource: table/shop-records'), {
+      name: 'AccessDeniedException',
+    });
+    const client = { send: () => Promise.reject(denied) };
+    const store = new DynamoDBStore({ client, table: 'shop-records' });
+    const check = makeIdempotent(async () => true, { namespace: 'check', key: () => 'k-1', store });
+    @Controller()
+    class Routes {
+      @Post('guard')
+      @UseGuards({ canActivate: () => check() })
+      afterGuard() {}
+
+      @Post('middleware')
+      afterMiddleware() {}
+
+      @Post('controller')
+      inController() {
+        return check();
+      }
+    }
+    @Module({ controllers: [Routes] })
+    class RoutesModule implements NestModule {
+      configure(consumer: MiddlewareConsumer) {
+        const middleware = (_request: object, _response: object, next: () => void) =>
+          check().then(() => next());
+        consumer.apply(middleware).forRoutes('middleware');
+      }
+    }
+    const app = await (await compile({ imports: [RoutesModule] })).createNestApplication().init();
+    async function post(path: string) {
+      const { status, text } = await request(app.getHttpServer()).post(path);
+      return { status, namesTable: text.includes('shop-records') };
+    }
+
+    const responses = [await post('/guard'), await post('/middleware')];
+    const control = await post('/controller');
+    await app.close();
+
+    const unconverted =
+      process.env.NESTJS_MAJOR === '11'
+        ? { status: 503, namesTable: true }
+        : { status: 500, namesTable: false };
+    expect(responses).toEqual([unconverted, unconverted]);
+    expect(control).toEqual({ status: 503, namesTable: false });
   });
 
   it('await an Observable inside the method', async () => {
