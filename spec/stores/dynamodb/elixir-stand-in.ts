@@ -2,7 +2,7 @@
  * Reads and writes the same items as `Mayfly.Idempotency.run/3` in mayfly_aws 0.2.0:
  * https://github.com/bmalum/mayfly_aws/blob/ca408babb37c589d2ad93189c02a8ea4848b4d03/lib/mayfly/idempotency.ex
  */
-import { randomUUID } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import {
   ConditionalCheckFailedException,
   DeleteItemCommand,
@@ -21,6 +21,11 @@ export interface ElixirOptions {
   readonly ttl?: number;
   /** In whole seconds. A negative value writes a claim that has already expired. */
   readonly inProgressTtl?: number;
+}
+
+/** The ID without `key:` or `key_fun:`. List the event's properties in alphabetical order. */
+export function computeDefaultIdInElixir(event: object): string {
+  return hash('sha256', JSON.stringify(event));
 }
 
 export async function runInElixir(
