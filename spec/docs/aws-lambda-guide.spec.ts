@@ -102,6 +102,36 @@ describe('aws-lambda.md', () => {
     });
   });
 
+  describe('the SQS example, if its method postpones an order once', () => {
+    async function listShipments(postponesBy: 'throwing' | 'sending a copy'): Promise<string[]> {
+      const queue = [toSqsEvent({ 'm-1': FIRST })];
+      const shipped: string[] = [];
+      const ship = mock.method(payments, 'charge', async ({ id }: Order) => `${shipped.push(id)}`);
+      ship.mock.mockImplementationOnce(async (order: Order) => {
+        if (postponesBy === 'throwing') throw new Error('out of stock');
+        queue.push(toSqsEvent({ copy: order }));
+        return 'postponed';
+      });
+      const handler = await deploy('// sqs-handler.ts', []);
+      const lambda = new LambdaFixture();
+
+      for (const nowMs of [0, 3 * MINUTE_MS]) {
+        const batch = queue.shift()!;
+        await lambda.invokeAt(nowMs, handler, batch).catch(() => queue.push(batch));
+      }
+      expect(queue, 'the remaining messages').to.deep.equal([]);
+      return shipped;
+    }
+
+    it('ships it if the method throws', async () => {
+      expect(await listShipments('throwing')).to.deep.equal(['o-1']);
+    });
+
+    it('loses it if the method sends a copy back to the queue and returns', async () => {
+      expect(await listShipments('sending a copy')).to.deep.equal([]);
+    });
+  });
+
   describe('the SQS example with a downstream key, if a message fails after its charge', () => {
     const addDownstreamKey: Edit[] = [
       ['{ Idempotent }', '{ currentExecution, Idempotent }'],

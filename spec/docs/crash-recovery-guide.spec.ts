@@ -428,6 +428,36 @@ describe('crash-recovery.md', () => {
     expect(await refundAfterTimeout(true)).to.equal(1);
     expect(await refundAfterTimeout(false)).to.equal(2);
   });
+
+  it('make the refund an idempotent method, for a retry after the provider forgets its key', async () => {
+    /** Without `refundOptions`, the refund is a plain function with a downstream key of `place`. */
+    async function countRefunds(refundOptions?: { ttl?: number }): Promise<number> {
+      const [refunds, store, clock] = [new FakeProvider(), new MemoryStore(), manualClock()];
+      const send = (reference: string) =>
+        refunds.charge({ reference, amount: -500 }, currentExecution().downstreamKey('refund'));
+      const refund = refundOptions
+        ? makeIdempotent(send, { namespace: 'refund', ...refundOptions })
+        : send;
+      async function placeCancelled(id: string): Promise<never> {
+        await refund(id);
+        throw new Error('cancelled');
+      }
+      const place = makeIdempotent(placeCancelled, { namespace: 'place' });
+
+      for (let attempt = 0; attempt < 2; attempt++) {
+        const call = withIdempotencyOverrides({ store, clock }, () => place('o-1'));
+        expect((await expectRejection(call)).message).to.equal('cancelled');
+        await clock.advance(2 * DAY_MS);
+        refunds.forgetKeys();
+      }
+      return refunds.charges.length;
+    }
+
+    // The section that the advice links to asks for a `ttl` that covers the delay.
+    expect(await countRefunds({ ttl: 14 * 86400 })).to.equal(1);
+    expect(await countRefunds({}), 'control: the default `ttl`').to.equal(2);
+    expect(await countRefunds(), 'control: a plain function').to.equal(2);
+  });
 });
 
 /** Adds a `recover` and another option to charge-and-put.ts. */

@@ -65,6 +65,25 @@ describe('keys.md: choose a key', () => {
     controlReceipts: NEVER_CHARGED,
   });
 
+  it("that is the event's ID, if a type can repeat", async () => {
+    const events = ['paused', 'resumed', 'paused'].map((type, id) => ({
+      id,
+      orderId: 'o-1',
+      type,
+    }));
+    type OrderEvent = (typeof events)[number];
+    async function listChanges(key: Key<OrderEvent>): Promise<string[]> {
+      const changes: string[] = [];
+      const options = { namespace: 'apply', key, store: new MemoryStore() };
+      const apply = makeIdempotent(async ({ type }: OrderEvent) => changes.push(type), options);
+      for (const event of [...events, ...events]) await apply(event);
+      return changes;
+    }
+
+    expect(await listChanges((e) => e.id)).to.deep.equal(['paused', 'resumed', 'paused']);
+    expect(await listChanges((e) => [e.orderId, e.type])).to.deep.equal(['paused', 'resumed']);
+  });
+
   itChargesOnce('that is an array instead of a joined string', {
     first: { tenantId: 'a-b', id: 'c' },
     other: { tenantId: 'a', id: 'b-c' },
@@ -150,6 +169,17 @@ describe('keys.md: choose a key', () => {
     expect(
       await collectReceipts(orders, { key: ({ tenant, id }) => ({ tenant, id }) }),
     ).to.deep.equal([1, 1]);
+  });
+
+  it('that is an array, because a template can hide a missing value', async () => {
+    // The producer has renamed the field.
+    const events = ['o-1', 'o-2', 'o-3'].map((id) => ({ order_id: id, type: 'paid' }));
+    const send = (key: Key<{ orderId: string; type: string }>) =>
+      collectReceipts(events as never[], { key });
+
+    expect(await send((e) => [e.orderId, e.type])).to.deep.equal([INVALID, INVALID, INVALID]);
+    expect(await send((e) => `order-${e.orderId}`)).to.deep.equal([INVALID, INVALID, INVALID]);
+    expect(await send((e) => `${e.orderId}-${e.type}`)).to.deep.equal(NEVER_CHARGED);
   });
 
   it("that reads the service's tenant", async () => {

@@ -239,6 +239,26 @@ describe('postgresql.md', () => {
       expect({ orders, control }).to.deep.equal({ orders: 1, control: 2 });
     });
 
+    for (const orm of ['MikroORM', 'typeorm-transactional', 'nestjs-cls and TypeORM']) {
+      it(`keeps the store of ${orm} for a method without \`transaction\` that runs inside one`, async () => {
+        const client = await clients[orm]!(db);
+        /** The first transaction rolls back after the call. Returns the retry's result or error. */
+        async function rollBackAndRetry(store: PostgresStore): Promise<unknown> {
+          const insert = (id: string) => client.insert(undefined, id).then(() => 'placed');
+          const place = makeIdempotent(insert, { namespace: '', key: (id) => id, store });
+          await expectRejection(client.transact(() => place('o-1').then(decline)));
+          return client.transact(() => place('o-1')).catch(String);
+        }
+
+        const answer = await rollBackAndRetry(new PostgresStore(client.options));
+        const control = await rollBackAndRetry(createSecondStore()).finally(() => client.close?.());
+
+        expect(answer).to.match(/^TypeError: .*must set the `transaction` option/);
+        expect(control, 'control: the second store').to.equal('placed');
+        expect(await db.count('o-1')).to.deep.equal({ orders: 0, records: 1 });
+      });
+    }
+
     it("works beside the store of NestJS's module", async () => {
       const client = await clients['TypeORM']!(db);
       const store = new PostgresStore(client.options);
