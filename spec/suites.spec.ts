@@ -99,7 +99,7 @@ describe('the suites', function () {
       HOME: home,
     };
     const command = [
-      ...[process.execPath, 'node_modules/mocha/bin/mocha.js', '--bail'],
+      ...[process.execPath, 'node_modules/mocha/bin/mocha.js', '--bail', '--exit'],
       ...['--grep', 'README.md: the test|with only MAYFLY_IDEMPOTENCY_TABLE|anonymous subclasses'],
       'spec/docs/code-blocks.spec.ts',
       'spec/core/configuration/default-store.spec.ts',
