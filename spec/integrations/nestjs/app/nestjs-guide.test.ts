@@ -136,10 +136,7 @@ describe('nestjs.md', () => {
   });
 
   it("a guard's or middleware's error is a 500 on NestJS 12, and names the table on 11", async () => {
-    // The store quotes AWS's message for a denied request, which has the table's ARN.
-    const denied = Object.assign(new Error('Not authorized on resource: table/shop-records'), {
-      name: 'AccessDeniedException',
-    });
+    const denied = Object.assign(new Error('Denied'), { name: 'AccessDeniedException' });
     const client = { send: () => Promise.reject(denied) };
     const store = new DynamoDBStore({ client, table: 'shop-records' });
     const check = makeIdempotent(async () => true, { namespace: 'check', key: () => 'k-1', store });
