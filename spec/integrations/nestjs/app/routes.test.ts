@@ -8,6 +8,7 @@ import {
   ParseIntPipe,
   Post,
   Res,
+  UseGuards,
   type ArgumentsHost,
   type INestApplication,
 } from '@nestjs/common';
@@ -33,6 +34,35 @@ class Transfers {
   @Post('passthrough')
   @Idempotent({ key: () => 'key' })
   async passthrough(@Res({ passthrough: true }) _response: object) {
+    return ++this.runs;
+  }
+}
+
+/** Keeps the method's metadata by making its wrapper inherit from it, as @toss/nestjs-aop does. */
+function Audited(_target: object, _name: string, descriptor: PropertyDescriptor): void {
+  const method = descriptor.value;
+  descriptor.value = function (this: unknown, ...args: unknown[]) {
+    return method.apply(this, args);
+  };
+  Object.setPrototypeOf(descriptor.value, method);
+}
+
+@Controller()
+class Refunds {
+  runs = 0;
+
+  @Post('idempotent')
+  @Idempotent({ key: () => 'r-1' })
+  @Audited
+  @UseGuards({ canActivate: () => false })
+  async idempotent() {
+    return ++this.runs;
+  }
+
+  @Post('control')
+  @Audited
+  @UseGuards({ canActivate: () => false })
+  async control() {
     return ++this.runs;
   }
 }
@@ -83,5 +113,19 @@ describe('routes', () => {
     await post('/passthrough').expect(418, 'TypeError');
 
     expect(app.get(Transfers).runs).toBe(0);
+  });
+});
+
+describe('a guard below a decorator whose wrapper inherits from the method', () => {
+  it('refuses the request, as it does without @Idempotent', async () => {
+    const app = await (await compile({ controllers: [Refunds] })).createNestApplication().init();
+    const post = async (path: string) => (await request(app.getHttpServer()).post(path)).status;
+
+    const statuses = { idempotent: await post('/idempotent'), control: await post('/control') };
+    const { runs } = app.get(Refunds);
+    await app.close();
+
+    expect(statuses).toEqual({ idempotent: 403, control: 403 });
+    expect(runs).toBe(0);
   });
 });
