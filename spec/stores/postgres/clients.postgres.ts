@@ -84,7 +84,11 @@ describe('PostgresStore clients', () => {
       });
 
       it('rejects the client in place of a transaction', async () => {
-        await expectRejection(place('o-1', { tx: client.options.client }), TypeError);
+        const error = await expectRejection(place('o-1', { tx: client.options.client }), TypeError);
+
+        expect(error.message).to.equal(
+          "The `transaction` function must return an open transaction of the store's client. It cannot return the client itself, options, or a transaction that has ended. Give the store the client that opens your transactions. Return `true` only if the method writes through `store.transaction()` (function)",
+        );
       });
 
       it('requires the `transaction` option if an argument is a transaction', async () => {
@@ -96,7 +100,9 @@ describe('PostgresStore clients', () => {
 
         const error = await expectRejection(client.transact(method), TypeError);
 
-        expect(error.message).to.include('`transaction: false`');
+        expect(error.message).to.equal(
+          'This method can run inside a database transaction, so it must set the `transaction` option. For a side effect outside the database, such as a charge or an email, use `transaction: false`, and keep database writes out of that method. For database writes, use `transaction: (order, tx) => tx` if the transaction is an argument, or `transaction: true` if it comes from a transaction manager (makeIdempotent(function))',
+        );
       });
 
       if (!(name in managedClients)) {
