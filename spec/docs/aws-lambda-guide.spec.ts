@@ -1,6 +1,6 @@
 import { rejects } from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import type { Context, SQSBatchResponse } from 'aws-lambda';
+import type { Context, SQSBatchResponse, SQSEvent } from 'aws-lambda';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { makeIdempotent, MemoryStore } from '../../lib/index.js';
@@ -79,6 +79,41 @@ describe('aws-lambda.md', () => {
       const mapping = findBlock('Type: SQS').replace(/FunctionResponseTypes.*/, '');
 
       expect(await consume(mapping)).to.deep.equal(['o-2']);
+    });
+  });
+
+  describe("decorate the method that handles one message, as the default key's error says", () => {
+    /** SQS delivers `a` and `b`, and then `a` again in a batch with `c`. */
+    async function listCharges(handler: Handler): Promise<string[]> {
+      const charged = mockProvider();
+      const lambda = new LambdaFixture();
+      const [a, b, c] = [{ id: 'a' }, { id: 'b' }, { id: 'c' }];
+      await lambda.invokeAt(0, handler, toSqsEvent({ a, b }));
+      await lambda.invokeAt(3 * MINUTE_MS, handler, toSqsEvent({ a, c }));
+      return charged;
+    }
+
+    function protectBatch(key: (event: SQSEvent) => string | string[]): Handler {
+      async function chargeAll({ Records }: SQSEvent): Promise<void> {
+        for (const { body } of Records) await payments.charge(JSON.parse(body) as Order);
+      }
+      return makeIdempotent(chargeAll, { namespace: 'batch', key });
+    }
+
+    it('charges each order once', async () => {
+      expect(await listCharges(await deploy('// sqs-handler.ts', []))).to.deep.equal([...'abc']);
+    });
+
+    it("control: loses an order if the batch's key is its first message", async () => {
+      const handler = protectBatch(({ Records }) => Records[0]!.messageId);
+
+      expect(await listCharges(handler)).to.deep.equal([...'ab']);
+    });
+
+    it("control: charges twice if the batch's key lists every message", async () => {
+      const handler = protectBatch(({ Records }) => Records.map(({ messageId }) => messageId));
+
+      expect(await listCharges(handler)).to.deep.equal([...'abac']);
     });
   });
 

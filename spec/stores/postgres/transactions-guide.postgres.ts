@@ -162,6 +162,25 @@ describe('transactions.md', () => {
 
       expect(await bookAfterRollback([nest, omit], (tx) => ({ tx }))).to.equal(0);
     });
+
+    it('give the store the client that opens your transactions, as the error says', async () => {
+      /** Resolves to the number of orders after the caller's rollback and its retries. */
+      async function countAfterRollback(id: string, store: PostgresStore, returnsTrue = false) {
+        const place = makeIdempotent((tx: object) => knex.insert(tx, id), {
+          namespace: '',
+          key: () => id,
+          store,
+          transaction: (tx) => returnsTrue || tx,
+        });
+        await failAndRetry((finish) => knex.transact((tx) => place(tx).then(finish)));
+        return countOrders(id);
+      }
+      const refused = knex.transact((tx) => createPlace(db.store())('o-1', { tx }));
+
+      expect((await expectRejection(refused)).message).to.include('the client that opens');
+      expect(await countAfterRollback('o-2', new PostgresStore(knex.options))).to.equal(1);
+      expect(await countAfterRollback('o-3', db.store(), true), 'control').to.equal(0);
+    });
   });
 
   describe('await each call, and let its error end your transaction', () => {

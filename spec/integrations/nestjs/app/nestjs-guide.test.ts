@@ -203,4 +203,28 @@ describe('nestjs.md', () => {
     expect(await postAs(['ann', 'ann'], Returned)).not.toEqual(['1', '1']);
     expect(charges.awaited).toBe(1);
   });
+
+  it('wrap an Observable in lastValueFrom, as the error says, so that a retry charges', async () => {
+    async function countAfterFailure(isWrapped: boolean): Promise<number> {
+      let requests = 0;
+      let charges = 0;
+      const charge = defer(async () => {
+        if (++requests === 1) throw new Error('The provider is down');
+        return ++charges;
+      });
+      @Controller()
+      class Payments {
+        @Post()
+        @Idempotent({ namespace: randomUUID(), key: () => 'o-1' })
+        async pay() {
+          return isWrapped ? lastValueFrom(charge) : charge;
+        }
+      }
+      await postAs(['ann', 'ann', 'ann'], Payments);
+      return charges;
+    }
+
+    expect(await countAfterFailure(true)).toBe(1);
+    expect(await countAfterFailure(false)).toBe(0);
+  });
 });
