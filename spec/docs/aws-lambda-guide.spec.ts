@@ -150,7 +150,8 @@ describe('aws-lambda.md', () => {
       const handler = await deploy('// sqs-handler.ts', []);
       const lambda = new LambdaFixture();
 
-      for (const nowMs of [0, 3 * MINUTE_MS]) {
+      // The second delivery arrives within the first one's lease, so it needs a released key.
+      for (const nowMs of [0, 1000]) {
         const batch = queue.shift()!;
         await lambda.invokeAt(nowMs, handler, batch).catch(() => queue.push(batch));
       }

@@ -33,9 +33,11 @@ describe('how-it-works.md: the shutdown recipe, with a server and a BullMQ worke
 
   // PM2's signal and its default of 1,600 ms: https://pm2.keymetrics.io/docs/usage/signals-clean-restart/
   it('finishes the request and the job under PM2 if it listens for SIGINT and has `kill_timeout`', async () => {
-    const graceMs = Number(/`kill_timeout: (\d+)`/.exec(guide('how-it-works.md').text)![1]);
+    const { text } = guide('how-it-works.md');
+    const graceMs = Number(/`kill_timeout: (\d+)`/.exec(text)![1]);
+    const namedSignal = /PM2 sends (SIG\w+)/.exec(text)![1]!;
     const restart = { server: 'fastify', signal: 'SIGINT', chargeMs: 2000, graceMs } as const;
-    const edits: Edit[] = [["'SIGTERM'", "'SIGINT'"]];
+    const edits: Edit[] = [["'SIGTERM'", `'${namedSignal}'`]];
     const [recipe, withoutListener, withoutKillTimeout] = await Promise.all([
       deploy({ ...restart, edits }),
       deploy(restart),
