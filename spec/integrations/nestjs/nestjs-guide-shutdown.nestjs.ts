@@ -48,11 +48,8 @@ const MISTAKES = {
   'the loop does not stop': { work: 'a 12-second job', skips: ['stopping work', 'draining'] },
   "nothing waits for a handler's second call": { ...TWO_CALLS, skips: ['draining'] },
   'keep-alive connections stay open': { work: 'keep-alive requests', skips: ['ending keep-alive'] },
-  'the pool ends in onModuleDestroy': {
-    work: 'steady requests',
-    closesIn: 'onModuleDestroy',
-    skips: ['ending keep-alive'],
-  },
+  // Steady requests queue behind a full pool, so all of them can be waiting to claim when it ends.
+  'the pool ends in onModuleDestroy': { work: 'keep-alive requests', closesIn: 'onModuleDestroy' },
 } as const;
 
 const NO_HARM = { repeated: 0, killed: 0 };
