@@ -1,8 +1,10 @@
 import { rejects } from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { makeIdempotent, MemoryStore } from '../../lib/index.js';
-import { checkRetries } from '../../lib/testing/index.js';
+import { checkRetries, manualClock, withIdempotencyOverrides } from '../../lib/testing/index.js';
 import { runGuideExample, type Edit } from '../support/docs/run-guide-example.js';
+import { mock } from '../support/mock.js';
 
 const OPTIONS = { namespace: 'pay', key: () => 'o-1' };
 
@@ -64,5 +66,27 @@ describe('testing.md', () => {
 
     expect(await countCharges([store, store])).to.equal(1);
     expect(await countCharges([new MemoryStore(), new MemoryStore()]), 'control').to.equal(2);
+  });
+
+  it('add a manual clock if a stub of setTimeout calls back at once', async () => {
+    // A user's stub has no such limit, so the control would hang.
+    const MAX_TIMERS = 1000;
+    async function countTimers(overrides: object): Promise<number> {
+      let timers = 0;
+      const pay = makeIdempotent(async () => {
+        await new Promise((resolve) => setTimeout(resolve, 60_000));
+        await setImmediate();
+      }, OPTIONS);
+      mock.method(globalThis, 'setTimeout', (callback: () => void) => {
+        if (++timers < MAX_TIMERS) callback();
+      });
+      await withIdempotencyOverrides({ store: new MemoryStore(), ...overrides }, pay).finally(
+        mock.restoreAll,
+      );
+      return timers;
+    }
+
+    expect(await countTimers({ clock: manualClock() })).to.equal(1);
+    expect(await countTimers({}), 'control').to.be.at.least(MAX_TIMERS);
   });
 });

@@ -88,7 +88,7 @@ describe('the packed package on DynamoDB Local', () => {
     it('on Deno', () => expectReplay([findTool('deno'), 'run', '-A', 'module/invoke.js']));
   });
 
-  it("works with Jest's module resets, fake timers and automatic mocks", async () => {
+  it("works with Jest's module resets, fake timers and module mocks", async () => {
     project.add('isolation.test.js', 'commonjs/isolation.test.js');
     await run([findTool('jest'), '--runInBand', 'isolation.test'], { ORDER_ID: randomUUID() });
   });
