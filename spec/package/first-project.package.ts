@@ -9,6 +9,14 @@ import type { Engine } from '../support/engines/engine.js';
 import { expectRejection } from '../support/expect-rejection.js';
 import { packTarball, Project } from './project.js';
 
+/** No token is cached for this URL, so the SDK fails without sending a request. */
+const LOGGED_OUT_PROFILE = `[profile shop]
+sso_start_url = https://sso.invalid/start
+sso_region = eu-central-1
+sso_account_id = 111122223333
+sso_role_name = Developer
+`;
+
 function findBlock({ name, blocks }: Page, text: string): { code: string; output?: string } {
   const found = blocks.find(({ code }) => code.includes(text));
   if (found === undefined) throw new Error(`${name} has no block with ${text}`);
@@ -84,8 +92,9 @@ describe('following README.md and the guides in an empty project', () => {
       });
     }
 
-    function runOnTable(table: string, script: string): Promise<string> {
-      const settings = findBlock(guide('dynamodb.md'), 'http://127.0.0.1:4567').code;
+    const localSettings = findBlock(guide('dynamodb.md'), 'http://127.0.0.1:4567').code;
+
+    function runOnTable(table: string, script: string, settings = localSettings): Promise<string> {
       return project.run(
         ...['sh', '-ec'],
         `${settings.replace('http://127.0.0.1:4567', engine.endpoint)}
@@ -133,14 +142,22 @@ describe('following README.md and the guides in an empty project', () => {
       );
     });
 
-    it("runs the README's handler once with dynamodb.md's local commands", async () => {
+    it("runs the README's handler once with dynamodb.md's local commands, despite a logged-out profile", async () => {
       const { code } = findBlock(guide('dynamodb.md'), 'npx tsx');
       await project.install('tsx');
       project.write('handler.ts', findBlock(readme, '// handler.ts').code);
+      project.write('aws-config', LOGGED_OUT_PROFILE);
+      const settings = `export AWS_CONFIG_FILE=aws-config AWS_PROFILE=shop\n${localSettings}`;
 
-      const printed = await runOnTable('local', code);
+      const printed = await runOnTable('local', code, settings);
 
       expect(printed).to.include(`Charging o-1\n${"{ placed: 'o-1' }\n".repeat(2)}`);
+
+      const invoke = code.replace(/.*create-table/, '');
+      const withProfile = runOnTable('local', invoke, settings.replace('unset AWS_PROFILE', ''));
+      expect((await expectRejection(withProfile)).message, 'control')
+        .to.include('the AWS SSO session is missing or has expired')
+        .and.include('Run `aws sso login`. For a local emulator, unset AWS_PROFILE');
     });
 
     it('gives Serverless Framework a target that compiles the decorator', () => {
