@@ -326,6 +326,36 @@ describe('transactions.md', () => {
         });
       }
 
+      if (name === 'nestjs-cls and TypeORM') {
+        it('pass the TransactionHost, or a burst inside its transactions exhausts the pool', async () => {
+          const POOL_SIZE = 10;
+          /** Returns the errors of calls that start once the host's transactions fill the pool. */
+          async function listErrors(prefix: string, store: PostgresStore): Promise<string[]> {
+            const place = createPlace(store, {}, client.insert);
+            const filled = deferred();
+            let opened = 0;
+            const calls = Array.from({ length: POOL_SIZE + 2 }, (_, index) =>
+              client.transact(async () => {
+                if (++opened === POOL_SIZE) filled.resolve();
+                await filled.promise;
+                await place(`${prefix}-${index}`);
+              }),
+            );
+            const outcomes = await Promise.allSettled(calls);
+            return outcomes.flatMap((outcome) =>
+              'reason' in outcome ? String(outcome.reason) : [],
+            );
+          }
+          const unaware = new PostgresStore({ client: client.options.client.tx.connection });
+
+          expect(await listErrors('host', store)).to.deep.equal([]);
+          expect(await countOrders('host-%')).to.equal(POOL_SIZE + 2);
+          expect((await listErrors('source', unaware)).join(), 'control').to.include(
+            'did not respond in time',
+          );
+        });
+      }
+
       if (name === 'typeorm-transactional') {
         it('control: REQUIRES_NEW below @Idempotent commits apart from the record', async () => {
           const Transactional = client.Transactional!;
