@@ -1,7 +1,12 @@
 import crypto from 'node:crypto';
+import { NestFactory } from '@nestjs/core';
 import { expect } from 'chai';
+import { IdempotencyModule } from '../../../lib/integrations/nestjs/index.js';
 import { replayCache } from '../../../lib/stores/cache/index.js';
 import { makeIdempotent, MemoryStore, systemClock } from '../../../lib/index.js';
+import { checkRetries, manualClock } from '../../../lib/testing/index.js';
+import { expectRejection } from '../../support/expect-rejection.js';
+import { PaymentFixture } from './fixture.js';
 
 const DAY = new Date('2025-03-04');
 
@@ -12,8 +17,23 @@ function replaceDateNow(replacement: (() => unknown) | undefined): () => void {
   return () => (Date.now = now);
 }
 
-/** Globals that test runners and tracers replace. Each entry returns a restore function. */
-const replacements: Readonly<Record<string, () => () => void>> = {
+/** Each entry returns a restore function. */
+type Replacements = Readonly<Record<string, () => () => void>>;
+
+const dateMocks: Replacements = {
+  "Date.now returns nothing, as after Jest's resetAllMocks": () => replaceDateNow(() => undefined),
+  'Date.now returns a Date': () => replaceDateNow(() => DAY),
+  'Date.now is missing, as under a spy on Date': () => {
+    const native = globalThis.Date;
+    globalThis.Date = function () {
+      return DAY;
+    } as unknown as DateConstructor;
+    return () => (globalThis.Date = native);
+  },
+};
+
+/** Globals that test runners and tracers replace. */
+const replacements: Replacements = {
   'timers are numbers, as in jsdom and Electron': () => {
     const { setTimeout } = globalThis;
     const setNumericTimeout = (...args: Parameters<typeof setTimeout>) =>
@@ -31,15 +51,7 @@ const replacements: Readonly<Record<string, () => () => void>> = {
     crypto.randomUUID = () => '00000000-0000-4000-8000-000000000000';
     return () => (crypto.randomUUID = randomUUID);
   },
-  "Date.now returns nothing, as after Jest's resetAllMocks": () => replaceDateNow(() => undefined),
-  'Date.now returns a Date': () => replaceDateNow(() => DAY),
-  'Date.now is missing, as under a spy on Date': () => {
-    const native = globalThis.Date;
-    globalThis.Date = function () {
-      return DAY;
-    } as unknown as DateConstructor;
-    return () => (globalThis.Date = native);
-  },
+  ...dateMocks,
 };
 
 describe('an idempotent method runs once if', () => {
@@ -91,6 +103,73 @@ describe('an idempotent method runs once if', () => {
     }
   });
 });
+
+for (const [title, replace] of Object.entries({
+  'the date is real': () => () => undefined,
+  ...dateMocks,
+})) {
+  describe(`if ${title},`, () => {
+    async function withDate<T>(run: () => T): Promise<Awaited<T>> {
+      const restore = replace();
+      try {
+        return await run();
+      } finally {
+        restore();
+      }
+    }
+
+    it('checkRetries passes a safe method and fails an unsafe one', async () => {
+      const check = (deduplicates: boolean) =>
+        checkRetries((effect) => {
+          let charges = 0;
+          const charge = effect('charge', async () => (charges = deduplicates ? 1 : charges + 1));
+          const call = makeIdempotent(charge, { namespace: 'dated', key: () => 'o1' });
+          return { call, state: () => charges };
+        });
+
+      await withDate(() => check(true));
+      const { message } = await expectRejection(withDate(() => check(false)));
+
+      expect(message).to.include('charge: crash\n  Final state: 2');
+    });
+
+    it('manualClock starts in 2030', async () => {
+      expect(await withDate(() => manualClock().now())).to.equal(Date.UTC(2030, 0, 1));
+    });
+
+    it('MemoryStore.delete deletes an expired claim and keeps a live one', async () => {
+      const store = new MemoryStore();
+      store.seed({ id: 'expired', status: 'INPROGRESS', inProgressUntilMs: Date.UTC(2020, 0, 1) });
+      store.seed({ id: 'live', status: 'INPROGRESS', inProgressUntilMs: Date.UTC(2200, 0, 1) });
+
+      await withDate(() => Promise.all([store.delete('expired'), store.delete('live')]));
+
+      expect(store.records().map(({ id }) => id)).to.deep.equal(['live']);
+    });
+
+    it("NestJS's app.close() waits 20 seconds for a running call", async () => {
+      const fixture = new PaymentFixture();
+      const imports = [IdempotencyModule.forRoot({ store: fixture.store })];
+      const app = await NestFactory.createApplicationContext(
+        { module: class AppModule {}, imports },
+        // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- NestJS declares its options as a class
+        { logger: false, abortOnError: false },
+      );
+      const call = await fixture.startCall();
+      const startMs = fixture.clock.now();
+      const close = () => app.close().then(() => fixture.clock.now() - startMs);
+      try {
+        expect(await withDate(() => fixture.settleWithin(30_000, close()))).to.equal(20_000);
+      } finally {
+        call.resolve('receipt');
+        await call.outcome;
+        fixture.close();
+        // The registry outlives the application, and would affect other specs.
+        Reflect.deleteProperty(globalThis, Symbol.for('mayfly-idempotency.class-registry.v1'));
+      }
+    });
+  });
+}
 
 describe('the default clock', () => {
   function readClock(now: (() => unknown) | undefined): number {
