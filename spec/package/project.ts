@@ -17,10 +17,16 @@ let packing: Promise<string> | undefined;
 
 /** Builds and packs the package once per test run. Resolves to the tarball's path. */
 export function packTarball(): Promise<string> {
-  packing ??= runCommand(root, ['npm', 'pack', '--silent', '--pack-destination', scratch]).then(
-    (name) => path.join(scratch, name.trim().split('\n').at(-1)!),
-  );
+  packing ??= buildAndPack();
   return packing;
+}
+
+async function buildAndPack(): Promise<string> {
+  // With npm's `ignore-scripts` setting, `npm pack` would skip the build and pack a stale dist/.
+  await runCommand(root, ['npm', 'run', 'build']);
+  const pack = ['npm', 'pack', '--silent', '--ignore-scripts', '--pack-destination', scratch];
+  const output = await runCommand(root, pack);
+  return path.join(scratch, output.trim().split('\n').at(-1)!);
 }
 
 /** Creates a folder without access to any node_modules, to prove that a bundle is complete. */
