@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { expect } from 'chai';
 import { MemoryStore, type IdempotencyStore } from '../../lib/index.js';
 import { manualClock, withIdempotencyOverrides } from '../../lib/testing/index.js';
@@ -6,7 +7,7 @@ import { InterceptedStore } from '../support/intercepted-store.js';
 import { mock } from '../support/mock.js';
 import { namedExamples } from '../support/docs/examples.js';
 import { payments, type Order } from '../support/docs/sample-app/orders.js';
-import { readme } from '../support/docs/pages.js';
+import { guide, readme, root } from '../support/docs/pages.js';
 import { runExample } from '../support/docs/run-example.js';
 import { CHARGED_AGAIN, ONCE_EACH, settle } from '../support/docs/receipts.js';
 
@@ -115,6 +116,32 @@ describe('getting-started.md', () => {
     expect(await countAfterFailure(true)).to.equal(1);
     expect(await countAfterFailure(false)).to.equal(0);
   });
+
+  it('add `.catch` if nothing awaits the call', () => {
+    function emitDuplicate(suffix: string) {
+      const program = `
+        const { EventEmitter } = require('node:events');
+        const { setImmediate } = require('node:timers/promises');
+        const { makeIdempotent, MemoryStore } = require('./lib/index.ts');
+        const ship = makeIdempotent(
+          async (id) => {
+            try { console.log(await setImmediate(id)); } catch (error) { console.error(error); }
+          },
+          { namespace: 'ship', key: (id) => id, store: new MemoryStore() },
+        );
+        const events = new EventEmitter().on('paid', (id) => ship(id)${suffix});
+        for (const id of ['o-1', 'o-2', 'o-1']) events.emit('paid', id);`;
+      const args = ['--require', 'ts-node/register/transpile-only', '--eval', program];
+      const options = { cwd: root, encoding: 'utf8', timeout: 30_000 } as const;
+      const { status, stdout, stderr } = spawnSync(process.execPath, args, options);
+      expect(stderr).to.include('IdempotencyInProgressError');
+      return { status, shipped: stdout };
+    }
+    const [, advice] = /add `(\.catch.+?)`/.exec(guide('getting-started.md').text)!;
+
+    expect(emitDuplicate(advice!)).to.deep.equal({ status: 0, shipped: 'o-1\no-2\n' });
+    expect(emitDuplicate('')).to.deep.equal({ status: 1, shipped: '' });
+  }).timeout(60_000);
 });
 
 describe('README.md: give your payment provider a stable key', () => {

@@ -134,6 +134,24 @@ describe('keys.md: choose a key', () => {
     controlReceipts: [INVALID, INVALID, INVALID],
   });
 
+  it('instead of the default, if the function is a callback of `map`', async () => {
+    async function billTwice(options: { key?: Key<{ id: string }> }): Promise<string[]> {
+      const charged: string[] = [];
+      const charge = makeIdempotent(async ({ id }: { id: string }) => charged.push(id), {
+        namespace: 'charge',
+        store: new MemoryStore(),
+        ...options,
+      });
+      const orders = [{ id: 'o-1' }, { id: 'o-2' }];
+      await Promise.all(orders.map(charge));
+      await Promise.all([...orders, { id: 'o-3' }].map(charge));
+      return charged;
+    }
+
+    expect(await billTwice({ key: (order) => order.id })).to.deep.equal(['o-1', 'o-2', 'o-3']);
+    expect(await billTwice({})).to.deep.equal(['o-1', 'o-2', 'o-1', 'o-2', 'o-3']);
+  });
+
   class Payment {
     readonly currency = 'usd';
     readonly #id: string;

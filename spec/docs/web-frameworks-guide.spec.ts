@@ -124,6 +124,50 @@ describe('the advice on HTTP handlers', () => {
     expect(await pay(createRequest('ann'))).to.equal(1);
   });
 
+  it('web-frameworks.md: decorate a service method, and set the status in the controller', async () => {
+    let attempts = 0;
+    const failOnceAndCharge = () =>
+      ++attempts === 1 ? Promise.reject(new Error('503')) : charge();
+    class Payments {
+      @Idempotent({ key: () => 'o-1' })
+      async pay() {
+        return failOnceAndCharge();
+      }
+    }
+    /** As in tsoa, each request gets a new controller, which holds the response's status. */
+    class Controller {
+      status = 200;
+
+      async callsService() {
+        return new Payments().pay().catch(() => this.setStatus(500));
+      }
+
+      @Idempotent({ key: () => 'o-1' })
+      async decorated() {
+        return failOnceAndCharge().catch(() => this.setStatus(500));
+      }
+
+      setStatus(status: number): void {
+        this.status = status;
+      }
+    }
+    async function sendThreeTimes(route: 'callsService' | 'decorated') {
+      attempts = charges = 0;
+      const controllers = [new Controller(), new Controller(), new Controller()];
+      for (const controller of controllers) await controller[route]();
+      return { statuses: controllers.map(({ status }) => status), charges };
+    }
+
+    expect(await sendThreeTimes('callsService')).to.deep.equal({
+      statuses: [500, 200, 200],
+      charges: 1,
+    });
+    expect(await sendThreeTimes('decorated')).to.deep.equal({
+      statuses: [500, 200, 200],
+      charges: 0,
+    });
+  });
+
   describe('web-frameworks.md: redirect after the call', () => {
     const options = { namespace: 'pay', key: () => 'o-1' };
 
