@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect } from 'chai';
+import { runCommand } from '../support/run-command.js';
 import { packTarball, Project } from './project.js';
 
 describe('the tarball', () => {
@@ -15,6 +16,24 @@ describe('the tarball', () => {
     expect(readdirSync(folder)).to.have.members([
       ...['dist', 'lib', 'package.json', 'CHANGELOG.md', 'LICENSE', 'README.md'],
     ]);
+  });
+
+  it("has a fresh build, even with npm's ignore-scripts setting", async () => {
+    const root = path.resolve(__dirname, '..', '..');
+    const staleFile = path.join(root, 'dist/stale.js');
+    writeFileSync(staleFile, '');
+    // This process has already packed the tarball, and would not pack it again.
+    const listFiles = `require('./spec/package/project.ts').packTarball()
+      .then((file) => child_process.execFileSync('tar', ['-tzf', file], { stdio: 'inherit' }))`;
+    const command = [process.execPath, '-r', 'ts-node/register/transpile-only', '-e', listFiles];
+
+    const output = await runCommand(root, command, { npm_config_ignore_scripts: 'true' }).finally(
+      () => rmSync(staleFile, { force: true }),
+    );
+
+    expect(output.split('\n'))
+      .to.include('package/dist/index.js')
+      .and.not.include('package/dist/stale.js');
   });
 
   it('has source maps and bundles no third-party code', () => {
