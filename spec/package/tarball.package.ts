@@ -18,6 +18,7 @@ describe('the tarball', () => {
     ]);
   });
 
+  // Only npm 11 and later can fail this, because npm 10 builds when it packs, despite the setting.
   it("has a fresh build, even with npm's ignore-scripts setting", async () => {
     const root = path.resolve(__dirname, '..', '..');
     const staleFile = path.join(root, 'dist/stale.js');
