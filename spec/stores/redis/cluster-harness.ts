@@ -65,6 +65,9 @@ export class ClusterHarness {
       'cluster-node-timeout': String(this.options.nodeTimeoutMs ?? 15_000),
       'repl-diskless-sync-delay': '0',
     });
+    // Nodes with equal epochs change them later. A replica that misses its primary's last change
+    // never wins an election.
+    await send(node, `CLUSTER SET-CONFIG-EPOCH ${this.busPorts.size + 1}`);
     for (const [peer, peerBusPort] of this.busPorts) {
       await send(node, `CLUSTER MEET 127.0.0.1 ${peer.port} ${peerBusPort}`);
     }
