@@ -9,4 +9,6 @@ module.exports = {
     ? ['spec/stores/redis/shared-server.redis.ts', 'spec/stores/redis/client-types.redis.ts']
     : 'spec/**/*.redis.ts',
   timeout: 60_000,
+  // A failed failover spec leaves calls running, whose renewals can keep Mocha alive for an hour.
+  exit: true,
 };
