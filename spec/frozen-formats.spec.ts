@@ -301,6 +301,29 @@ describe('the frozen format of a header() key and its fingerprint', () => {
     });
   }
 
+  // RFC 2046 allows 70 characters. The search stops at 200, so that its cost has a limit.
+  for (const [length, kept] of [
+    [70, ''],
+    [200, ''],
+    [201, 'X'],
+    [9000, 'X'.repeat(8800)],
+  ] as const) {
+    it(`for a multipart boundary of ${length} characters`, async () => {
+      const boundary = 'X'.repeat(length);
+      for (const parameter of [boundary, `"${boundary}"`]) {
+        const request = {
+          ...node,
+          headers: { ...headers, 'content-type': `multipart/form-data; boundary=${parameter}` },
+          body: `--${boundary}\r\na\r\n--${boundary}--`,
+        };
+
+        expect(await call(request, { key })).to.include({
+          fingerprint: sha256(`[null,"${sha256(`--${kept}\r\na\r\n--${kept}--`)}"]`),
+        });
+      }
+    });
+  }
+
   it('with a scope, `compare` and a repeated header, inside a larger key', async () => {
     const scoped = header('Idempotency-Key', { scope: () => ['acme', 7], compare: () => 5 });
     const request = { ...node, url: '/Pay/a%20b/', headers: { 'Idempotency-Key': ['a', 'b'] } };

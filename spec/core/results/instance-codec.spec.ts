@@ -8,6 +8,7 @@ import {
 } from '../../../lib/index.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { captureWarnings } from '../../support/capture-warnings.js';
+import { mock } from '../../support/mock.js';
 import { MethodFixture, getReplay, getWarning } from './support.js';
 
 let constructed = 0;
@@ -81,6 +82,22 @@ describe('instanceCodec', () => {
     expect(replay.initial).to.equal('J');
     expect(constructed).to.equal(before);
     expect(await getWarning(jo, codec)).to.equal(undefined);
+  });
+
+  it('does not read the properties of an object that has no classes below it', () => {
+    // Each read would build a path that repeats the names above it, which a client can choose.
+    const get = mock.fn(() => 0);
+    const echoed = Object.defineProperty({}, 'count', { get, enumerable: true });
+    const page = { users: [{ name: 'Jo' }], user: echoed, ['a'.repeat(16_000)]: [echoed] };
+    mock.method(jsonCodec, 'decode', () => ({ page }));
+    try {
+      const replay = instanceCodec(Object, { 'page.users': User }).decode('');
+
+      expect(replay).to.have.nested.property('page.users[0].initial', 'J');
+      expect(get.mock.callCount()).to.equal(0);
+    } finally {
+      mock.restoreAll();
+    }
   });
 
   it('calls the constructor for a value that serializes to a string or number', async () => {

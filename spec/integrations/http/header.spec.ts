@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import {
   header,
@@ -14,6 +15,7 @@ import {
 } from '../../../lib/index.js';
 import { sampleEvents } from '../../support/sample-events.js';
 import { expectRejection } from '../../support/expect-rejection.js';
+import { mock } from '../../support/mock.js';
 
 /** A request as a client sends it. */
 const SENT = {
@@ -188,6 +190,20 @@ describe('header', () => {
     }
   });
 
+  it('rejects a JWT after a prefix', async () => {
+    for (const prefix of ['user:', 'user.', 'session-', '-', 'eyJ-'.repeat(16_000)]) {
+      const order = createCounter({ scope: () => `${prefix}eyJhbGciOiJIUzI1NiJ9.e30.AAAA` });
+
+      expectServerError(await expectRejection(order(express(SENT))));
+    }
+  });
+
+  it('accepts a scope that only resembles a JWT', async () => {
+    for (const caller of ['honeyJar.example', 'eyJ.a', 'eyJa@example.com', 'eyJ-'.repeat(16_000)]) {
+      expect(await createCounter({ scope: () => caller })(express(SENT))).to.equal(1);
+    }
+  });
+
   it('rejects the role that all users of a Cognito identity pool share', async () => {
     const iam = {
       userId: 'AROAEXAMPLE:CognitoIdentityCredentials',
@@ -258,6 +274,84 @@ describe('header', () => {
       const key = (request: HttpRequest) => ['tenant-1', byHeader(request)].join(':');
 
       await expectRejection(createCounter({}, { key })(express(SENT)), IdempotencyKeyError);
+    });
+  });
+
+  describe('with a call for each item of a request', () => {
+    const byHeader = header('Idempotency-Key', { scope: 'public' });
+    const items = Array.from({ length: 50 }, (_, index) => index);
+    let charged: number[];
+    let pay: (request: object, item: number) => Promise<number>;
+
+    beforeEach(() => {
+      charged = [];
+      pay = makeIdempotent(async (_request: HttpRequest, item: number) => charged.push(item), {
+        key: (request, item) => [byHeader(request), item],
+        namespace: 'items',
+        store: new MemoryStore(),
+      });
+    });
+    afterEach(() => mock.restoreAll());
+
+    it('reads a parsed body once for calls that start together', async () => {
+      const toJSON = mock.fn(() => items);
+      const request = { ...express(SENT), body: { toJSON } };
+      await Promise.all(items.map((item) => pay(request, item)));
+
+      expect(toJSON.mock.callCount()).to.equal(1);
+      expect(charged).to.have.members(items);
+    });
+
+    it('reads a Fetch API body once for calls that start together', async () => {
+      const request = servers['the Fetch API']!(SENT) as Request;
+      const clone = mock.method(request, 'clone');
+      await Promise.all(items.map((item) => pay(request, item)));
+
+      expect(clone.mock.callCount()).to.equal(1);
+      expect(charged).to.have.members(items);
+    });
+
+    it("does not use another request's read", async () => {
+      await pay(express(SENT), 1);
+      const changed = express({ ...SENT, body: '{"sku":"pen"}' });
+
+      await Promise.all([
+        pay(express(SENT), 1),
+        expectRejection(pay(changed, 1), IdempotencyPayloadMismatchError),
+      ]);
+    });
+
+    it('reads the body again for a later call', async () => {
+      const request = { ...express(SENT), body: { sku: 'mug' } };
+      await pay(request, 1);
+      request.body.sku = 'pen';
+
+      await expectRejection(pay(request, 1), IdempotencyPayloadMismatchError);
+    });
+
+    it('rejects each call if the read fails, and leaves no rejection unhandled', async () => {
+      const request = { ...express(SENT), body: undefined };
+      const onUnhandled = mock.fn();
+      process.on('unhandledRejection', onUnhandled);
+      try {
+        const errors = await Promise.all(items.map((item) => expectRejection(pay(request, item))));
+        await setImmediate();
+
+        for (const error of errors) expect(error.message).to.include('has not been parsed');
+        expect(onUnhandled.mock.callCount()).to.equal(0);
+        expect(charged).to.deep.equal([]);
+      } finally {
+        process.off('unhandledRejection', onUnhandled);
+      }
+    });
+
+    it('reads the body again after a failed read', async () => {
+      const request = { ...express(SENT), body: undefined as unknown };
+      await expectRejection(pay(request, 1), IdempotencyKeyError);
+      request.body = { sku: 'mug' };
+      await pay(request, 1);
+
+      expect(charged).to.deep.equal([1]);
     });
   });
 
