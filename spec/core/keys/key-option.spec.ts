@@ -3,8 +3,14 @@ import vm from 'node:vm';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { header } from '../../../lib/integrations/http/index.js';
-import { getRecordId, IdempotencyKeyError, makeIdempotent } from '../../../lib/index.js';
+import {
+  getRecordId,
+  IdempotencyKeyError,
+  makeIdempotent,
+  MemoryStore,
+} from '../../../lib/index.js';
 import { s3Object } from '../../../lib/integrations/lambda/index.js';
+import { collectReceipts } from '../../support/docs/receipts.js';
 import { hashKey, getIdForKey, expectKeyError } from './support.js';
 
 /** Like a MongoDB ObjectId, exposes its value only through `toJSON`. */
@@ -160,6 +166,9 @@ describe('a key from the `key` option', () => {
     ['blank text', ' \t\u00a0'],
     ['an empty array', []],
     ['an empty object', {}],
+    ['an empty Buffer', Buffer.alloc(0)],
+    ['an empty Buffer after a JSON round trip', { type: 'Buffer', data: [] }],
+    ['an object with only an empty Buffer', { id: Buffer.alloc(0) }],
     ['an invalid Date', new Date(Number.NaN)],
     ['an object with only empty values', { id: null, note: '', customer: { id: null }, tags: [] }],
     ['an undefined property', { tenant: 't1', order: { id: undefined } }],
@@ -182,6 +191,26 @@ describe('a key from the `key` option', () => {
       }
     });
   }
+
+  it('does not let the method run if it is an empty Buffer', async () => {
+    const ids = [Buffer.alloc(0), Buffer.alloc(0), Buffer.of(0)];
+
+    expect(await collectReceipts(ids, { key: (id) => id })).to.deep.equal([
+      'ERR_IDEMPOTENCY_KEY',
+      'ERR_IDEMPOTENCY_KEY',
+      1,
+    ]);
+  });
+
+  it('is valid if it is another object whose `type` is "Buffer"', () => {
+    for (const key of [
+      { type: 'Buffer' },
+      { size: null, type: 'Buffer' },
+      { data: [], id: 7, type: 'Buffer' },
+    ]) {
+      expect(getIdForKey(key, '')).to.equal(hashKey(JSON.stringify(key)));
+    }
+  });
 
   it('is invalid if the key or an array item is a boolean', () => {
     for (const key of [true, ['t1', false]]) {
@@ -260,4 +289,29 @@ describe('the `namespace` option', () => {
       expect(declare(namespace)).to.throw(RangeError, 'namespace');
     }
   });
+});
+
+describe('an application that adds `toJSON` to BigInt', () => {
+  afterEach(() => Reflect.deleteProperty(BigInt.prototype, 'toJSON'));
+
+  for (const [what, options] of Object.entries({
+    'the record IDs of its `key`': { key: (id: bigint) => ['acme', id] },
+    'the record IDs of the default key': {},
+    'its fingerprints': { key: String, fingerprint: (id: bigint) => ({ id }) },
+  })) {
+    it(`keeps ${what}`, async () => {
+      const store = new MemoryStore();
+      const send = () => collectReceipts([7n, 2n ** 60n], { store, ...options });
+      await send();
+      const records = store.records();
+      Object.assign(BigInt.prototype, {
+        toJSON(this: bigint) {
+          return Number(this);
+        },
+      });
+
+      expect(await send()).to.deep.equal([1, 2]);
+      expect(store.records()).to.deep.equal(records);
+    });
+  }
 });
