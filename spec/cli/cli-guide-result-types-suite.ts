@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { makeIdempotent } from '../../lib/index.js';
+import { responseCodec } from '../../lib/integrations/http/index.js';
 import { guide } from '../support/docs/pages.js';
 import { toRequest } from '../support/records.js';
 import type { Shell } from './bundled-cli.js';
@@ -25,13 +26,17 @@ export function describeResultTypes(
     return out;
   }
 
-  /** Completes an abandoned record with `json`, and returns what a retry gets. */
-  async function completeAndRetry(orderId: string, json: string): Promise<object> {
+  async function completeAbandoned(orderId: string, json: string, flags = ''): Promise<void> {
     const id = `types#${orderId}`;
     const nowMs = Date.now() - 2 * MINUTE_MS;
     const lease = { nowMs, inProgressUntilMs: nowMs + MINUTE_MS, ttlMs: HOUR_MS };
     await createStore().claim(toRequest({ id, token: 'crashed', ...lease }));
-    await run(readExample('complete', id).replace('"receipt-1"', () => json));
+    await run(`${readExample('complete', id).replace('"receipt-1"', () => json)} ${flags}`);
+  }
+
+  /** Completes an abandoned record with `json`, and returns what a retry gets. */
+  async function completeAndRetry(orderId: string, json: string): Promise<object> {
+    await completeAbandoned(orderId, json);
     return pay(orderId);
   }
 
@@ -62,6 +67,34 @@ export function describeResultTypes(
       const json = /\{.*\}/.exec(shown)![0].replaceAll('500', '700');
 
       expect(await completeAndRetry('copy', json)).to.deep.equal(createResult(700n));
+      expect(charges).to.equal(1);
+    });
+
+    it('add --encoding for a response, and update its headers', async () => {
+      async function charge(id: string): Promise<Response> {
+        charges++;
+        return new Response(`paid ${id}`, { status: 201, headers: { location: `/orders/${id}` } });
+      }
+      const options = { namespace: 'types', codec: responseCodec, store: createStore() };
+      const respond = makeIdempotent(charge, { ...options, key: (id) => id });
+      const [flags] = /--encoding \w+/.exec(guide('cli.md').text)!;
+      await respond('ann');
+      const shown = await run(`${readExample('get', 'types#ann')} --show-result`);
+      const copy = /\{.*\}/.exec(shown)![0].replace(btoa('paid ann'), btoa('paid bob'));
+      await Promise.all([
+        completeAbandoned('bob', copy.replace('/orders/ann', '/orders/bob'), flags),
+        completeAbandoned('copied-headers', copy, flags),
+        completeAbandoned('no-encoding', copy),
+      ]);
+
+      const retry = await respond('bob');
+      expect(retry).to.be.an.instanceOf(Response).and.include({ status: 201 });
+      expect(await retry.text()).to.equal('paid bob');
+      expect(retry.headers.get('location')).to.equal('/orders/bob');
+      expect((await respond('copied-headers')).headers.get('location'), 'control').to.equal(
+        '/orders/ann',
+      );
+      expect(await respond('no-encoding'), 'control').not.to.be.an.instanceOf(Response);
       expect(charges).to.equal(1);
     });
   });
