@@ -1,5 +1,8 @@
+import { randomUUID } from 'node:crypto';
 import { DeleteTableCommand, ScanCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { marshall } from '@aws-sdk/util-dynamodb';
 import { expect } from 'chai';
+import { currentExecution, makeIdempotent } from '../../lib/index.js';
 import { problemResponse } from '../../lib/integrations/http/index.js';
 import { createIdempotencyTable, DynamoDBStore } from '../../lib/stores/dynamodb/index.js';
 import { manualClock, withIdempotencyOverrides } from '../../lib/testing/index.js';
@@ -7,9 +10,10 @@ import { realTime } from '../internals.js';
 import { startDynamoDBLocal } from '../support/engines/dynamodb-local.js';
 import { createLocalClient, type Engine } from '../support/engines/engine.js';
 import { mock } from '../support/mock.js';
-import { provider as lookups } from '../support/docs/sample-app/provider.js';
+import { provider as lookups, type ChargeRequest } from '../support/docs/sample-app/provider.js';
 import { FakeProvider } from '../support/docs/fake-provider.js';
 import { loadCheckout } from '../support/docs/load-checkout.js';
+import { settle } from '../support/docs/receipts.js';
 import type { Edit } from '../support/docs/run-guide-example.js';
 
 const AFTER_LEASE_MS = 20_000;
@@ -36,7 +40,7 @@ const RECOVER: Edit = [
   }$2$3`,
 ];
 
-describe('crash-recovery.md: a key that returns after the TTL, on DynamoDB Local', () => {
+describe('crash-recovery.md, on DynamoDB Local', () => {
   let engine: Engine;
   let client: DynamoDBClient;
   let provider: FakeProvider;
@@ -56,74 +60,179 @@ describe('crash-recovery.md: a key that returns after the TTL, on DynamoDB Local
     for (const TableName of TABLES) await client.send(new DeleteTableCommand({ TableName }));
   });
 
-  /** Deploys charge-and-put.ts with generated order IDs. Returns a function that sends a key. */
-  async function deploy(...edits: Edit[]) {
-    const checkout = new (await loadCheckout('charge-and-put', GENERATED_ID, ...edits))();
-    const store = new DynamoDBStore({ table: 'idempotency', client });
-    let nowMs = Date.now();
-    return (delayMs = 0, key = 'k-1'): Promise<string> =>
-      withIdempotencyOverrides({ store, clock: manualClock((nowMs += delayMs)) }, () =>
-        checkout.place({ id: key, amount: 500 }),
-      ).catch((error: unknown) => {
-        const problem = problemResponse(error);
-        const { code, message } = error as Error & { code: string };
-        return problem ? `${problem.statusCode} ${code}` : message;
-      });
-  }
+  describe('a key that returns after the TTL', () => {
+    /** Deploys charge-and-put.ts with generated order IDs. Returns a function that sends a key. */
+    async function deploy(...edits: Edit[]) {
+      const checkout = new (await loadCheckout('charge-and-put', GENERATED_ID, ...edits))();
+      const store = new DynamoDBStore({ table: 'idempotency', client });
+      let nowMs = Date.now();
+      return (delayMs = 0, key = 'k-1'): Promise<string> =>
+        withIdempotencyOverrides({ store, clock: manualClock((nowMs += delayMs)) }, () =>
+          checkout.place({ id: key, amount: 500 }),
+        ).catch((error: unknown) => {
+          const problem = problemResponse(error);
+          const { code, message } = error as Error & { code: string };
+          return problem ? `${problem.statusCode} ${code}` : message;
+        });
+    }
 
-  async function expectTotals(charges: number, receiptsOfOrders: string[]): Promise<void> {
-    const { Items = [] } = await client.send(new ScanCommand({ TableName: 'orders' }));
-    expect(Items.map((item) => item['receipt']!.S).sort()).to.deep.equal(receiptsOfOrders);
-    expect(provider.charges).to.have.length(charges);
-  }
+    async function expectTotals(charges: number, receiptsOfOrders: string[]): Promise<void> {
+      const { Items = [] } = await client.send(new ScanCommand({ TableName: 'orders' }));
+      expect(Items.map((item) => item['receipt']!.S).sort()).to.deep.equal(receiptsOfOrders);
+      expect(provider.charges).to.have.length(charges);
+    }
 
-  it('refuses a second order until the provider charges for it', async () => {
-    const send = await deploy(UNIQUE_CHARGE);
-    await send();
-
-    expect([await send(AFTER_TTL_MS), await send()]).to.deep.equal([REFUSED, REFUSED]);
-    await expectTotals(1, ['ch_1']);
-
-    provider.forgetKeys();
-    expect(await send()).to.equal('ch_2');
-    await expectTotals(2, ['ch_1', 'ch_2']);
-  });
-
-  it('still serves a retry after a timeout, a duplicate and another customer', async () => {
-    const send = await deploy(UNIQUE_CHARGE);
-    provider.loseNextResponse();
-    const answers = [await send(), await send(), await send(), await send(0, 'k-2')];
-
-    expect(answers).to.deep.equal(['timeout', 'ch_1', 'ch_1', 'ch_2']);
-    await expectTotals(2, ['ch_1', 'ch_2']);
-  });
-
-  for (const [mistake, edits] of [
-    ['without a condition', []],
-    ['with a condition only on the order', [UNIQUE_ORDER]],
-  ] as const) {
-    it(`saves an unpaid order ${mistake}`, async () => {
-      const send = await deploy(...edits);
-      for (const delayMs of [0, AFTER_TTL_MS]) await send(delayMs);
-
-      await expectTotals(1, ['ch_1', 'ch_1']);
-    });
-  }
-
-  for (const [age, index, answer, receiptsOfOrders] of [
-    ['newest', -1, 'ch_2', ['ch_1', 'ch_2']],
-    ['oldest', 0, REFUSED, ['ch_1']],
-  ] as const) {
-    it(`${answer === REFUSED ? 'loses' : 'saves'} a paid second order if \`recover\` finds the ${age} charge`, async () => {
-      mock.method(lookups, 'findCharge', async () => provider.charges.at(index));
-      const send = await deploy(UNIQUE_CHARGE, RECOVER);
+    it('refuses a second order until the provider charges for it', async () => {
+      const send = await deploy(UNIQUE_CHARGE);
       await send();
-      provider.forgetKeys();
-      provider.loseNextResponse();
-      expect(await send(AFTER_TTL_MS)).to.equal('timeout');
 
-      expect(await send(AFTER_LEASE_MS)).to.equal(answer);
-      await expectTotals(2, [...receiptsOfOrders]);
+      expect([await send(AFTER_TTL_MS), await send()]).to.deep.equal([REFUSED, REFUSED]);
+      await expectTotals(1, ['ch_1']);
+
+      provider.forgetKeys();
+      expect(await send()).to.equal('ch_2');
+      await expectTotals(2, ['ch_1', 'ch_2']);
+    });
+
+    it('still serves a retry after a timeout, a duplicate and another customer', async () => {
+      const send = await deploy(UNIQUE_CHARGE);
+      provider.loseNextResponse();
+      const answers = [await send(), await send(), await send(), await send(0, 'k-2')];
+
+      expect(answers).to.deep.equal(['timeout', 'ch_1', 'ch_1', 'ch_2']);
+      await expectTotals(2, ['ch_1', 'ch_2']);
+    });
+
+    for (const [mistake, edits] of [
+      ['without a condition', []],
+      ['with a condition only on the order', [UNIQUE_ORDER]],
+    ] as const) {
+      it(`saves an unpaid order ${mistake}`, async () => {
+        const send = await deploy(...edits);
+        for (const delayMs of [0, AFTER_TTL_MS]) await send(delayMs);
+
+        await expectTotals(1, ['ch_1', 'ch_1']);
+      });
+    }
+
+    for (const [age, index, answer, receiptsOfOrders] of [
+      ['newest', -1, 'ch_2', ['ch_1', 'ch_2']],
+      ['oldest', 0, REFUSED, ['ch_1']],
+    ] as const) {
+      it(`${answer === REFUSED ? 'loses' : 'saves'} a paid second order if \`recover\` finds the ${age} charge`, async () => {
+        mock.method(lookups, 'findCharge', async () => provider.charges.at(index));
+        const send = await deploy(UNIQUE_CHARGE, RECOVER);
+        await send();
+        provider.forgetKeys();
+        provider.loseNextResponse();
+        expect(await send(AFTER_TTL_MS)).to.equal('timeout');
+
+        expect(await send(AFTER_LEASE_MS)).to.equal(answer);
+        await expectTotals(2, [...receiptsOfOrders]);
+      });
+    }
+  });
+
+  for (const hasFingerprint of [false, true]) {
+    describe(`retries with other arguments, ${hasFingerprint ? 'with' : 'without'} a fingerprint`, () => {
+      const ORDER = { reference: 'o-1', amount: 500, card: 'first' };
+      const OTHER_CART = { ...ORDER, amount: 99_900 };
+      const OTHER_CARD = { ...ORDER, card: 'second' };
+      const recovered = hasFingerprint ? 'ERR_IDEMPOTENCY_PAYLOAD_MISMATCH' : 'ch_1';
+
+      /** Selects what `recover` saves. An amount stands for a cart with that price. */
+      type SelectCart = (charge: ChargeRequest, retry: ChargeRequest) => number;
+      const fromCharge: SelectCart = (charge) => charge.amount;
+      const fromArguments: SelectCart = (_charge, retry) => retry.amount;
+      const afterChecking =
+        (...fields: (keyof ChargeRequest)[]): SelectCart =>
+        (charge, retry) => {
+          if (fields.some((name) => charge[name] !== retry[name])) throw new Error('not paid for');
+          return retry.amount;
+        };
+
+      /** Sends `ORDER`, whose charge times out. Returns a function that sends a retry. */
+      async function timeOut(selectCart: SelectCart) {
+        const saveCart = (amount: number) => ({
+          Put: { TableName: 'orders', Item: marshall({ id: randomUUID(), amount }) },
+        });
+        const place = makeIdempotent(
+          async (order: ChargeRequest) => {
+            const { commitWith } = currentExecution();
+            const charge = await provider.charge(order);
+            commitWith([saveCart(order.amount)]);
+            return charge.id;
+          },
+          {
+            namespace: 'place',
+            key: (order) => order.reference,
+            ...(hasFingerprint && { fingerprint: (order: ChargeRequest) => order }),
+            recover(order) {
+              const charge = provider.charges.find(
+                ({ reference }) => reference === order.reference,
+              );
+              if (charge) currentExecution().commitWith([saveCart(selectCart(charge, order))]);
+              return charge && { result: charge.id };
+            },
+          },
+        );
+        const store = new DynamoDBStore({ table: 'idempotency', client });
+        let nowMs = Date.now();
+        const send = (order: ChargeRequest, delayMs = AFTER_LEASE_MS) =>
+          withIdempotencyOverrides({ store, clock: manualClock((nowMs += delayMs)) }, () =>
+            settle(place(order)),
+          );
+        provider.loseNextResponse();
+        expect(await send(ORDER)).to.equal('timeout');
+        return send;
+      }
+
+      async function expectOneChargeFor(carts: number[]): Promise<void> {
+        const { Items = [] } = await client.send(new ScanCommand({ TableName: 'orders' }));
+        expect(Items.map((item) => Number(item['amount']!.N))).to.deep.equal(carts);
+        expect(provider.charges).to.deep.equal([{ ...ORDER, id: 'ch_1' }]);
+      }
+
+      for (const [title, selectCart, retry, saved] of [
+        ["saves the charge's cart if the cart changed", fromCharge, OTHER_CART, 500],
+        ["saves the charge's cart if only the card changed", fromCharge, OTHER_CARD, 500],
+        [
+          "saves the retry's cart if another card paid for it",
+          afterChecking('amount'),
+          OTHER_CARD,
+          500,
+        ],
+        ['control: saves a $999 cart for $5 from the arguments', fromArguments, OTHER_CART, 99_900],
+      ] as const) {
+        it(title, async () => {
+          const send = await timeOut(selectCart);
+
+          expect(await send(retry)).to.equal(recovered);
+          await expectOneChargeFor([saved]);
+
+          expect(await send(ORDER)).to.equal('ch_1');
+          await expectOneChargeFor([saved]);
+        });
+      }
+
+      it('refuses an unpaid cart, holds the key each time, and saves the original cart', async () => {
+        const send = await timeOut(afterChecking('amount'));
+        for (let attempt = 0; attempt < 2; attempt++) {
+          expect(await send(OTHER_CART)).to.equal('not paid for');
+          expect(await send(ORDER, 14_000)).to.equal('ERR_IDEMPOTENCY_IN_PROGRESS');
+        }
+        await expectOneChargeFor([]);
+
+        expect(await send(ORDER)).to.equal('ch_1');
+        await expectOneChargeFor([500]);
+      });
+
+      it('control: saves no order for a new card if the check includes the card', async () => {
+        const send = await timeOut(afterChecking('amount', 'card'));
+
+        expect(await send(OTHER_CARD)).to.equal('not paid for');
+        await expectOneChargeFor([]);
+      });
     });
   }
 });

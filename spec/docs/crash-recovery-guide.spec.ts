@@ -309,7 +309,7 @@ describe('crash-recovery.md', () => {
       expect(shop.chargedCards).to.deep.equal(['first', 'second']);
     });
 
-    it('make the same `commitWith` call in `recover`', async () => {
+    it('call `commitWith` in `recover` too', async () => {
       const count = (isSaved: boolean) =>
         countAfterTimeout('charge-and-put', withLookup('ttl: 3600', isSaved));
 
