@@ -110,6 +110,25 @@ describe('keys.md: choose a key', () => {
     controlReceipts: NEVER_CHARGED,
   });
 
+  it('with a fingerprint of the order, or each call hashes the whole body again', async () => {
+    const orders = ['o-1', 'o-2', 'o-3'].map((id) => ({ id, cents: 500 }));
+    async function payEach(options: { fingerprint?: (order: object) => object }) {
+      let reads = 0;
+      const batch = { ...request, body: { toJSON: () => (reads++, orders) } };
+      const receipts = await collectReceipts([...orders, ...orders, { id: 'o-1', cents: 700 }], {
+        key: (order) => [byHeader(batch), order.id],
+        ...options,
+      });
+      return { reads, receipts };
+    }
+
+    expect(await payEach({ fingerprint: (order) => order })).to.deep.equal({
+      reads: 0,
+      receipts: [1, 2, 3, 1, 2, 3, 'ERR_IDEMPOTENCY_PAYLOAD_MISMATCH'],
+    });
+    expect(await payEach({}), 'control').to.include({ reads: 7 });
+  });
+
   itChargesOnce('with the tenant', {
     first: { tenantId: 'acme', id: 'o-1' },
     other: { tenantId: 'globex' },
@@ -166,6 +185,24 @@ describe('keys.md: choose a key', () => {
     first: { payment: new Payment('p-1') },
     other: { payment: new Payment('p-2') },
     advised: ({ payment }) => payment.getId(),
+    controlReceipts: NEVER_CHARGED,
+  });
+
+  class OrderId {
+    readonly kind = 'order';
+    readonly #value: string;
+    constructor(value: string) {
+      this.#value = value;
+    }
+    toString(): string {
+      return this.#value;
+    }
+  }
+  itChargesOnce("that is the ID's value, if the ID has private fields", {
+    first: { id: new OrderId('o-1') },
+    other: { id: new OrderId('o-2') },
+    advised: (order) => order.id.toString(),
+    control: (order) => order.id,
     controlReceipts: NEVER_CHARGED,
   });
 

@@ -40,3 +40,37 @@ describe('limits.md: do not modify an argument until the call has finished', () 
     expect(await payBoth(false)).to.deep.equal(['o-2', 'o-2']);
   });
 });
+
+describe('limits.md: save a copy of an argument, and return the ID', () => {
+  interface Order {
+    readonly cart: string;
+    id?: number;
+  }
+
+  async function placeEach(orders: readonly Order[], savesCopy: boolean) {
+    let saves = 0;
+    /** Like TypeORM's `save`, adds the ID to the object that it is given. */
+    const save = (row: Order) => Object.assign(row, { id: ++saves });
+    const place = makeIdempotent(
+      async (order: Order) => (savesCopy ? save({ ...order }).id : void save(order)),
+      { namespace: 'place', store: new MemoryStore() },
+    );
+    const ids = [];
+    for (const order of orders) ids.push((await place(order)) ?? order.id);
+    return { saves, ids };
+  }
+
+  it('runs once for a retry with the same object', async () => {
+    const order = { cart: 'c-1' };
+
+    expect(await placeEach([order, order], true)).to.deep.equal({ saves: 1, ids: [1, 1] });
+    expect(await placeEach([order, order], false), 'control').to.include({ saves: 2 });
+  });
+
+  it('gives the ID to a redelivery', async () => {
+    const orders = [{ cart: 'c-1' }, { cart: 'c-1' }];
+
+    expect(await placeEach(orders, true)).to.deep.equal({ saves: 1, ids: [1, 1] });
+    expect((await placeEach(orders, false)).ids, 'control').to.deep.equal([1, undefined]);
+  });
+});

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
-import { isFinalResponse, MemoryStore } from '../../lib/index.js';
+import { currentExecution, isFinalResponse, makeIdempotent, MemoryStore } from '../../lib/index.js';
 import { header } from '../../lib/integrations/http/index.js';
 import { IN_PROGRESS, PaymentFixture, type PayOptions } from '../core/engine/fixture.js';
 import { captureWarnings, expectWarning } from '../support/capture-warnings.js';
 import { deferred } from '../support/deferred.js';
+import { expectRejection } from '../support/expect-rejection.js';
 import { dropRequest } from '../support/intercepted-store.js';
 import {
   collectReceipts,
@@ -75,6 +76,46 @@ describe('options.md, troubleshooting.md and the docstrings of the options', () 
       expect(await retryAfterDeployment(byHeader, cents)).to.deep.equal([MISMATCH]);
       expect(await retryAfterDeployment(byId, cents)).to.deep.equal([2]);
     });
+  });
+
+  it('when: set isFinalResponse, or an unprotected 5xx commits its `commitWith` writes', async () => {
+    async function countCommits(options: ChargeOptions<Request>): Promise<number> {
+      let commits = 0;
+      const statuses = [503, 201];
+      const place = makeIdempotent(
+        async (_request: Request): Promise<unknown> => {
+          currentExecution().commitWith([{ Put: { TableName: 'orders', Item: {} } }]);
+          return { statusCode: statuses.shift() };
+        },
+        {
+          namespace: 'place',
+          key: header('Idempotency-Key', { scope: 'public' }),
+          when: (request) => request.headers.has('Idempotency-Key'),
+          store: new MemoryStore({ applyWrites: () => commits++ }),
+          ...options,
+        },
+      );
+      for (let attempt = 0; attempt < 2; attempt++) await place(new Request('http://localhost/'));
+      return commits;
+    }
+
+    expect(await countCommits({ recordResultIf: isFinalResponse })).to.equal(1);
+    expect(await countCommits({}), 'control').to.equal(2);
+  });
+
+  it('recover: a cancelled commit keeps the key, as IdempotencyCommitError says', async () => {
+    const retryAfterCancellation = (options: PayOptions) =>
+      withFixture(async (fixture) => {
+        const store = new MemoryStore({ applyWrites: () => Promise.reject(new Error('sold out')) });
+        const call = fixture.pay({ store, ...options }, () => {
+          currentExecution().commitWith([{ Put: { TableName: 'orders', Item: {} } }]);
+        });
+        expect(await expectRejection(call)).to.include({ outcome: 'cancelled' });
+        return fixture.tryPay({ store, ...options });
+      });
+
+    expect(await retryAfterCancellation({ recover: () => undefined })).to.equal(IN_PROGRESS);
+    expect(await retryAfterCancellation({}), 'control').to.equal('receipt 2');
   });
 
   it("onCompletionFailure: 'throw' repeats the side effect if the caller retries", async () => {

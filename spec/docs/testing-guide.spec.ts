@@ -54,6 +54,24 @@ describe('testing.md', () => {
     await check(true);
   });
 
+  it('wrap the lookup of `recover` in an effect that the method does not call', async () => {
+    const check = (lookupName: string) =>
+      checkRetries((effect) => {
+        let charges = 0;
+        const charge = effect('provider', () => ++charges);
+        const lookUp = effect(lookupName, () => charges > 0 && { result: charges });
+        // The bug to find: a failed lookup counts as "not charged".
+        const recover = () => lookUp().catch(() => undefined);
+        return {
+          call: makeIdempotent(() => charge(), { ...OPTIONS, recover }),
+          state: () => charges,
+        };
+      });
+
+    await rejects(check('lookup'), /lookup: failure/);
+    await check('provider');
+  });
+
   it('give all services one instance of the store', async () => {
     async function countCharges(stores: readonly MemoryStore[]): Promise<number> {
       let charges = 0;

@@ -1,6 +1,7 @@
 import type { Server } from 'node:http';
 import { expect } from 'chai';
 import { Hono, type MiddlewareHandler } from 'hono';
+import { bodyLimit } from 'hono/body-limit';
 import { validator } from 'hono/validator';
 import { configureIdempotency, MemoryStore } from '../../../lib/index.js';
 import { payments } from '../../support/docs/sample-app/orders.js';
@@ -206,6 +207,37 @@ describe('web-frameworks.md', () => {
       });
     });
   }
+
+  it("put Hono's `bodyLimit` first, or header() reads the whole body", async () => {
+    const { idempotent } = await runGuideExample<{ idempotent: MiddlewareHandler }>(
+      'web-frameworks.md',
+      "from 'hono'",
+      environment,
+    );
+    const limit = bodyLimit({ maxSize: 4096 });
+    async function upload(key: string, kilobytes: number, middleware: MiddlewareHandler[]) {
+      let readKilobytes = 0;
+      const body = new ReadableStream({
+        pull(controller) {
+          controller.enqueue(new Uint8Array(1024));
+          if (++readKilobytes === kilobytes) controller.close();
+        },
+      });
+      const app = new Hono().use(...middleware).post('/', (c) => c.json(effects.push(key), 201));
+      const { status } = await app.request('/', { ...toInit({ key }), body, duplex: 'half' });
+      return { status, isFullyRead: readKilobytes === kilobytes };
+    }
+
+    for (let attempt = 0; attempt < 2; attempt++) {
+      expect(await upload('small', 2, [limit, idempotent])).to.include({ status: 201 });
+    }
+    expect(await upload('large', 1000, [limit, idempotent])).to.deep.equal({
+      status: 413,
+      isFullyRead: false,
+    });
+    expect(await upload('control', 1000, [idempotent, limit])).to.include({ isFullyRead: true });
+    expect(effects).to.deep.equal(['small']);
+  });
 
   describe('validate the request first', () => {
     const validate = validator('json', (order: { amount?: number }, c) =>

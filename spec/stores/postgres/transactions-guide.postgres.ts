@@ -1,7 +1,7 @@
 /* eslint-disable @typescript-eslint/no-explicit-any, @typescript-eslint/no-unsafe-call --
    The client packages are loaded without their types. */
 import { expect } from 'chai';
-import { Idempotent, makeIdempotent, MemoryStore } from '../../../lib/index.js';
+import { Idempotent, isFinalResponse, makeIdempotent, MemoryStore } from '../../../lib/index.js';
 import { isSerializationFailure, PostgresStore } from '../../../lib/stores/postgres/index.js';
 import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
@@ -229,6 +229,26 @@ describe('transactions.md', () => {
     });
   });
 
+  it('options.md: set isFinalResponse, or a 5xx that `when` leaves unprotected commits', async () => {
+    async function countAfterRetry(id: string, options: object) {
+      const store = db.store();
+      const place = makeIdempotent(
+        async (statusCode: number) => {
+          await insertWithSql(store.transaction(), id);
+          return { statusCode };
+        },
+        { namespace: '', key: () => id, when: () => false, store, transaction: true, ...options },
+      );
+      for (const statusCode of [503, 201]) {
+        expect(await place(statusCode)).to.include({ statusCode });
+      }
+      return countOrders(id);
+    }
+
+    expect(await countAfterRetry('o-1', { recordResultIf: isFinalResponse })).to.equal(1);
+    expect(await countAfterRetry('o-2', {}), 'control').to.equal(2);
+  });
+
   describe('test nested calls on PostgreSQL', () => {
     it('control: a MemoryStore skips the writes that an outer call rolled back', async () => {
       const place = createPlace(db.store());
@@ -313,6 +333,32 @@ describe('transactions.md', () => {
         expect(await countOrders('o-1')).to.equal(1);
         expect(await countOrders('o-2'), 'control').to.equal(name === 'MikroORM' ? 1 : 2);
       });
+
+      if (name === 'MikroORM') {
+        it('give each retry its own RequestContext, or it commits a change that rolled back', async () => {
+          const { RequestContext } = load('@mikro-orm/postgresql');
+          const em = client.options.client;
+          const inContext = (work: () => Promise<unknown>): Promise<unknown> =>
+            RequestContext.create(em, work);
+          async function createDelivery(id: string) {
+            const n = await em.fork().insert('Order', { id });
+            return async (finish: Finish) => {
+              const order = await em.findOneOrFail('Order', n);
+              await run(id, async () => {
+                order.id = `${order.id} debited`;
+                await finish();
+              });
+            };
+          }
+          const [advised, control] = [await createDelivery('o-1'), await createDelivery('o-2')];
+
+          await failAndRetry((finish) => inContext(() => advised(finish)));
+          await inContext(() => failAndRetry(control));
+
+          expect(await countOrders('o-1 debited')).to.equal(1);
+          expect(await countOrders('o-2 debited debited'), 'control').to.equal(1);
+        });
+      }
 
       if (name.startsWith('nestjs-cls')) {
         it('control: a store with the client instead of the host repeats writes', async () => {
