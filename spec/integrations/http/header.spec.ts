@@ -1,3 +1,5 @@
+import { Readable } from 'node:stream';
+import { arrayBuffer } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import {
@@ -13,6 +15,7 @@ import {
   MemoryStore,
   type MethodOptions,
 } from '../../../lib/index.js';
+import { streamBytes } from '../../support/byte-stream.js';
 import { sampleEvents } from '../../support/sample-events.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { mock } from '../../support/mock.js';
@@ -352,6 +355,147 @@ describe('header', () => {
       await pay(request, 1);
 
       expect(charged).to.deep.equal([1]);
+    });
+  });
+
+  describe('with a Fetch API body in chunks', () => {
+    const url = 'https://shop.example.com/orders';
+    const init = { method: 'POST', headers: { 'Idempotency-Key': 'k' }, duplex: 'half' } as const;
+    const post = (body: NonNullable<RequestInit['body']>) => new Request(url, { ...init, body });
+    let store: MemoryStore;
+    let received: string[];
+    let receive: (request: Request) => Promise<number>;
+
+    beforeEach(() => {
+      store = new MemoryStore();
+      received = [];
+      receive = makeIdempotent(
+        async (request: Request) =>
+          received.push(Buffer.from(await request.arrayBuffer()).toString()),
+        { key: header('Idempotency-Key', { scope: 'public' }), namespace: 'chunks', store },
+      );
+    });
+    afterEach(() => mock.restoreAll());
+
+    it('compares 16,000 chunks like a whole body, and leaves them for the method', async () => {
+      const text = 'é'.repeat(8000);
+      await receive(post(streamBytes(text).body));
+      await receive(post(text));
+      await expectRejection(
+        receive(post(text.replace(/é$/, 'è'))),
+        IdempotencyPayloadMismatchError,
+      );
+
+      expect(received).to.deep.equal([text]);
+    });
+
+    it('compares a missing body like an empty one', async () => {
+      await receive(new Request(url, init));
+      await receive(post(''));
+
+      expect(received).to.deep.equal(['']);
+    });
+
+    it('rejects 16,001 chunks, and accepts them under the same key if they are read first', async () => {
+      const text = 'a'.repeat(16_001);
+      const error = await expectRejection(receive(post(streamBytes(text).body)));
+
+      expectServerError(error);
+      expect(error.message).to.match(/more than 16000 chunks.*read the body first.*new Request/);
+      expect({ received, records: store.records() }).to.deep.equal({ received: [], records: [] });
+
+      await receive(post(await post(streamBytes(text).body).arrayBuffer()));
+      expect(received).to.deep.equal([text]);
+    });
+
+    it('stops reading at the limit', async () => {
+      const { body, countSentChunks } = streamBytes('a'.repeat(20_000));
+      await expectRejection(receive(post(body)), IdempotencyKeyError);
+      await setImmediate();
+
+      // Each stream reads a little ahead.
+      expect(countSentChunks()).to.be.within(16_001, 16_010);
+    });
+
+    for (const [status, chunks] of Object.entries({ fulfilled: 10, rejected: 16_001 })) {
+      it(`clones once for 100 ${status} calls in turn, with no unhandled rejection`, async () => {
+        const order = createCounter();
+        const request = post(streamBytes('a'.repeat(chunks)).body);
+        const clone = mock.method(request, 'clone');
+        const onUnhandled = mock.fn();
+        process.on('unhandledRejection', onUnhandled);
+        try {
+          for (let call = 0; call < 100; call++) {
+            const [outcome] = await Promise.allSettled([order(request)]);
+
+            expect(outcome).to.include({ status });
+            expect(clone.mock.callCount()).to.equal(1);
+          }
+          await setImmediate();
+          expect(onUnhandled.mock.callCount()).to.equal(0);
+        } finally {
+          process.off('unhandledRejection', onUnhandled);
+        }
+      });
+    }
+
+    it('rejects an aborted upload, and runs its retry', async () => {
+      const cause = new Error('aborted');
+      const body = new ReadableStream({
+        start: (controller) => controller.enqueue(Buffer.from('{')),
+        pull: (controller) => controller.error(cause),
+      });
+
+      expect(await expectRejection(receive(post(body)), IdempotencyKeyError)).to.include({ cause });
+      await receive(post(SENT.body));
+      expect(received).to.deep.equal([SENT.body]);
+    });
+
+    it('accepts a consumed body in a new Request, as the error says', async () => {
+      const request = post(SENT.body);
+      const body = await request.arrayBuffer();
+
+      expect((await expectRejection(receive(request))).message).to.include('pass a new Request');
+      await receive(post(body));
+      expect(received).to.deep.equal([SENT.body]);
+    });
+
+    describe('from a polyfill', () => {
+      /** Its clones share `body`, and only `arrayBuffer` keeps the bytes that it has read. */
+      function createPolyfill(
+        body: AsyncIterable<Uint8Array> = Readable.from(Buffer.from(SENT.body)),
+      ) {
+        let bytes: Promise<ArrayBuffer> | undefined;
+        const shared = { ...init, url, body, arrayBuffer: () => (bytes ??= arrayBuffer(body)) };
+        return { ...shared, clone: () => shared } as unknown as Request;
+      }
+
+      async function expectWholeBody(request: Request): Promise<void> {
+        await receive(request);
+        await receive(createPolyfill());
+
+        expect(received).to.deep.equal([SENT.body]);
+      }
+
+      it('keeps the body if the clone shares its stream', async () => {
+        await expectWholeBody(createPolyfill());
+      });
+
+      it('keeps the body if the clone is the request itself', async () => {
+        const request = createPolyfill(streamBytes(SENT.body).body);
+
+        await expectWholeBody(Object.assign(request, { clone: () => request }));
+      });
+
+      it("needs no ReadableStream, which Jest's jsdom lacks", async () => {
+        const descriptor = Object.getOwnPropertyDescriptor(globalThis, 'ReadableStream')!;
+        Reflect.deleteProperty(globalThis, 'ReadableStream');
+        try {
+          await expectWholeBody(createPolyfill());
+        } finally {
+          Object.defineProperty(globalThis, 'ReadableStream', descriptor);
+        }
+      });
     });
   });
 
