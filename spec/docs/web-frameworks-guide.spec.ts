@@ -1,7 +1,9 @@
 import { rejects } from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { expect } from 'chai';
 import {
   currentExecution,
+  IdempotencyPayloadMismatchError,
   Idempotent,
   makeIdempotent,
   MemoryStore,
@@ -94,6 +96,32 @@ describe('the advice on HTTP handlers', () => {
 
     it('skips the second item without it', async () => {
       expect(await payTwoItemsTwice(byHeader)).to.equal(1);
+    });
+  });
+
+  describe('web-frameworks.md: compare the fields of an upload and a hash of each file', () => {
+    /** Multer keeps the file outside `body`. */
+    type Upload = UserRequest & { file: { buffer: Buffer } };
+
+    function createUploader(compare: (request: Upload) => unknown) {
+      const key = header<Upload>('Idempotency-Key', { scope: ({ user }) => user, compare });
+      const pay = makeIdempotent((_request: Upload) => charge(), { namespace: 'pay', key });
+      return (content: string, id = 'o-1') =>
+        pay({ ...createRequest('ann'), body: { id }, file: { buffer: Buffer.from(content) } });
+    }
+
+    it('replays a retry, and rejects another file or field', async () => {
+      const upload = createUploader(({ body, file }) => [body, hash('sha256', file.buffer)]);
+
+      expect([await upload('invoice 1'), await upload('invoice 1')]).to.deep.equal([1, 1]);
+      await rejects(upload('invoice 2'), IdempotencyPayloadMismatchError);
+      await rejects(upload('invoice 1', 'o-2'), IdempotencyPayloadMismatchError);
+    });
+
+    it('loses the second file without the hash', async () => {
+      const upload = createUploader(({ body }) => body);
+
+      expect([await upload('invoice 1'), await upload('invoice 2')]).to.deep.equal([1, 1]);
     });
   });
 

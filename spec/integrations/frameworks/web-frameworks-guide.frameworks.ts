@@ -4,6 +4,7 @@ import { Hono, type MiddlewareHandler } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { validator } from 'hono/validator';
 import { configureIdempotency, MemoryStore } from '../../../lib/index.js';
+import { streamBytes } from '../../support/byte-stream.js';
 import { payments } from '../../support/docs/sample-app/orders.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
 import { deferred } from '../../support/deferred.js';
@@ -23,6 +24,13 @@ function toInit(changes: Partial<typeof REQUEST>): RequestInit {
     Authorization: `Bearer token-of-${customer}`,
   };
   return { method: 'POST', headers, body: JSON.stringify(body) };
+}
+
+/** The default request, padded to `chunks` bytes that arrive one at a time. */
+function toChunkedRequest(chunks: number) {
+  const { body, countSentChunks } = streamBytes(JSON.stringify(REQUEST.body).padEnd(chunks));
+  const request = new Request('http://localhost/', { ...toInit({}), body, duplex: 'half' });
+  return { request, countSentChunks };
 }
 
 describe('web-frameworks.md', () => {
@@ -239,6 +247,37 @@ describe('web-frameworks.md', () => {
     expect(effects).to.deep.equal(['small']);
   });
 
+  describe('read the body first in Hono, to accept over 16,000 chunks', () => {
+    const readFirst: Edit = ['const request =', 'await c.req.arrayBuffer(); $&'];
+    const replaceRaw: Edit = ['c.res =', 'c.req.raw = request; $&'];
+
+    async function postTwice(...edits: Edit[]): Promise<number[]> {
+      const { idempotent } = await runGuideExample<{ idempotent: MiddlewareHandler }>(
+        'web-frameworks.md',
+        "from 'hono'",
+        { ...environment, edits },
+      );
+      const app = new Hono()
+        .post('/', idempotent, async (c) =>
+          c.json(effects.push((await c.req.raw.text()).trim()), 201),
+        )
+        .onError((_error, c) => c.text('Failed', 500));
+      const post = async () => (await app.fetch(toChunkedRequest(16_001).request)).status;
+      return [await post(), await post()];
+    }
+
+    it('runs the request once', async () => {
+      expect(await postTwice(readFirst, replaceRaw)).to.deep.equal([201, 201]);
+      expect(effects).to.deep.equal(['{"amount":5}']);
+    });
+
+    it('fails if either step is missing', async () => {
+      expect(await postTwice(replaceRaw)).to.deep.equal([500, 500]);
+      expect(await postTwice(readFirst)).to.deep.equal([500, 500]);
+      expect(effects).to.deep.equal([]);
+    });
+  });
+
   describe('validate the request first', () => {
     const validate = validator('json', (order: { amount?: number }, c) =>
       order.amount === undefined ? c.text('No amount', 400) : order,
@@ -275,24 +314,75 @@ describe('web-frameworks.md', () => {
       expect(effects).to.deep.equal([]);
     });
 
-    it('reads a clone of the request in Next.js', async () => {
-      async function postThreeTimes(before: string): Promise<unknown[]> {
-        const check = `if (!(await request.clone().json()).amount) {
-          return new Response('No amount', { status: 400 });
-        }`;
+    describe('in Next.js', () => {
+      const readFirst: Edit = [
+        /export async function POST.*/,
+        `import { authenticate } from './auth.js';
+        export async function POST(original: Request) {
+          const { url, method, headers } = original;
+          await authenticate(headers.get('Authorization'));
+          const body = await original.arrayBuffer();
+          const request = new Request(url, { method, headers, body });`,
+      ];
+      const validateBefore = (code: string, order = 'new Response(body).json()'): Edit => [
+        code,
+        `if (!(await ${order}).amount) return new Response('No amount', { status: 400 }); $&`,
+      ];
+      const advice = [readFirst, validateBefore('return respondOnce')];
+
+      beforeEach(() => {
+        mock.method(payments, 'charge', async (order: unknown) => {
+          effects.push(JSON.stringify(order));
+          return 'receipt';
+        });
+      });
+      afterEach(() => mock.restoreAll());
+
+      async function post(edits: Edit[], ...requests: Request[]): Promise<number[]> {
         const { POST } = await runGuideExample<{ POST: (request: Request) => Promise<Response> }>(
           'web-frameworks.md',
           'function POST',
-          { ...environment, edits: [[before, `${check} $&`]] },
+          { ...environment, edits },
         );
-        const post = async (changes = {}) =>
-          (await POST(new Request('http://localhost/', toInit({ key: before, ...changes }))))
-            .status;
-        return [await post({ body: {} }), await post(), await post()];
+        const statuses = [];
+        for (const request of requests) statuses.push((await POST(request)).status);
+        return statuses;
       }
 
-      expect(await postThreeTimes('return respondOnce')).to.deep.equal([400, 201, 201]);
-      expect(await postThreeTimes('const order')).to.deep.equal([400, 422, 422]);
+      it('runs a corrected request only if the check comes before respondOnce', async () => {
+        const attempts = (key: string) =>
+          [{}, REQUEST.body, REQUEST.body].map(
+            (body) => new Request('http://localhost/', toInit({ key, body })),
+          );
+        const lateCheck = [readFirst, validateBefore('const order')];
+
+        expect(await post(advice, ...attempts('early'))).to.deep.equal([400, 201, 201]);
+        expect(await post(lateCheck, ...attempts('late'))).to.deep.equal([400, 422, 422]);
+        expect(effects).to.deep.equal(['{"amount":5}']);
+      });
+
+      it('accepts tiny chunks, which a check of a clone queues past the limit', async () => {
+        const { request, countSentChunks } = toChunkedRequest(17_000);
+        const checkClone = validateBefore('return respondOnce', 'request.clone().json()');
+
+        expect(await post([checkClone], request)).to.deep.equal([500]);
+        expect(countSentChunks()).to.equal(17_000);
+        expect(await post(advice, toChunkedRequest(17_000).request)).to.deep.equal([201]);
+        expect(effects).to.deep.equal(['{"amount":5}']);
+      });
+
+      it('keeps the bytes of an upload, which text() corrupts', async () => {
+        const readHex: Edit = [
+          'await request.json()',
+          "Buffer.from(await request.arrayBuffer()).toString('hex')",
+        ];
+        const upload = (key: string) =>
+          new Request('http://localhost/', { ...toInit({ key }), body: Uint8Array.of(0xff) });
+        await post([readFirst, readHex], upload('bytes'));
+        await post([readFirst, readHex, ['original.arrayBuffer', 'original.text']], upload('text'));
+
+        expect(effects).to.deep.equal(['"ff"', '"efbfbd"']);
+      });
     });
   });
 });

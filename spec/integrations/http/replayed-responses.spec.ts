@@ -1,6 +1,8 @@
+import { Readable } from 'node:stream';
 import { expect } from 'chai';
 import { markReplayed, responseCodec } from '../../../lib/integrations/http/index.js';
 import { makeIdempotent, MemoryStore } from '../../../lib/index.js';
+import { streamBytes } from '../../support/byte-stream.js';
 import { captureWarnings } from '../../support/capture-warnings.js';
 
 const MARK = { 'Idempotent-Replayed': 'true' };
@@ -80,6 +82,17 @@ describe('responseCodec', () => {
 
     expect(await responseCodec.encode(response)).not.to.include('SECRET');
     expect(response.headers.getSetCookie()).to.deep.equal(['session=SECRET']);
+  });
+
+  it('leaves one chunk queued for a whole body, and every chunk for a stream', async () => {
+    async function countQueuedChunks(response: Response): Promise<number> {
+      const replay = await responseCodec.decode((await responseCodec.encode(response))!);
+      expect(await replay.text()).to.equal('receipt');
+      return (await Readable.from(response.body!).toArray()).length;
+    }
+
+    expect(await countQueuedChunks(new Response('receipt'))).to.equal(1);
+    expect(await countQueuedChunks(new Response(streamBytes('receipt').body))).to.equal(7);
   });
 
   it('does not warn about a Response subclass', async () => {
