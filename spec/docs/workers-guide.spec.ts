@@ -1,10 +1,21 @@
 import { expect } from 'chai';
-import { IdempotencyInProgressError, MemoryStore } from '../../lib/index.js';
-import { manualClock, overrideIdempotency, type ManualClock } from '../../lib/testing/index.js';
+import { getRecordId, IdempotencyInProgressError, MemoryStore } from '../../lib/index.js';
+import {
+  manualClock,
+  overrideIdempotency,
+  withIdempotencyOverrides,
+  type ManualClock,
+} from '../../lib/testing/index.js';
 import { expectRejection } from '../support/expect-rejection.js';
+import { InterceptedStore } from '../support/intercepted-store.js';
 import { mock } from '../support/mock.js';
 import { toRequest } from '../support/records.js';
-import { payments, type Order } from '../support/docs/sample-app/orders.js';
+import { describeProviderTimeout } from '../support/docs/charging-recipe.js';
+import { namedExamples } from '../support/docs/examples.js';
+import { EMPTY_CARD, FakeProvider } from '../support/docs/fake-provider.js';
+import { loadCheckout } from '../support/docs/load-checkout.js';
+import { CardDeclined, payments, type Order } from '../support/docs/sample-app/orders.js';
+import { savedOrders } from '../support/docs/sample-app/saved-orders.js';
 import { runGuideExample, type Edit } from '../support/docs/run-guide-example.js';
 
 interface Billing {
@@ -24,6 +35,7 @@ describe('workers.md: the billing service', () => {
     clock = manualClock();
     charges = 0;
     restore = overrideIdempotency({ store, clock });
+    // This provider ignores downstream keys, which would hide a second run.
     mock.method(payments, 'charge', async () => `receipt ${String(++charges)}`);
   });
   afterEach(() => {
@@ -35,6 +47,77 @@ describe('workers.md: the billing service', () => {
     return (await runGuideExample<{ billing: Billing }>('workers.md', 'class Billing', { edits }))
       .billing;
   }
+
+  describeProviderTimeout(async (...edits) => {
+    const billing = await load(...edits);
+    return (order) => billing.charge(order);
+  });
+
+  describe('in a second process, under another class name', () => {
+    const rename: Edit = [/Billing/g, 'Invoicing'];
+
+    async function countCharges(...processes: Edit[][]): Promise<number> {
+      const provider = new FakeProvider().install();
+      for (const edits of processes) {
+        const billing = await load(...edits);
+        // Each process has its own store object for the same records.
+        const own = { store: new InterceptedStore(store) };
+        await withIdempotencyOverrides(own, () => billing.charge(ORDER));
+      }
+      return provider.charges.length;
+    }
+
+    it('charges a retried order once', async () => {
+      expect(await countCharges([], [rename])).to.equal(1);
+    });
+
+    it('charges it twice without the namespace', async () => {
+      const withoutNamespace: Edit = [/namespace: .*/, ''];
+
+      expect(await countCharges([withoutNamespace], [withoutNamespace, rename])).to.equal(2);
+    });
+
+    it("makes another service's charge if that has its own namespace", async () => {
+      expect(await countCharges([], [rename, ['bill-order', 'bill-shipping']])).to.equal(2);
+    });
+  });
+
+  describe('if a declined order is paid again, and a duplicate follows two days later', () => {
+    const options = /@Idempotent\(\{(.*?)\}\)/s.exec(namedExamples.get('billing')!)![1]!;
+    const keepOptions: Edit = ['@Idempotent({', `$&${options.replace(/key: .*/, '')}`];
+    let provider: FakeProvider;
+
+    beforeEach(() => {
+      savedOrders.clear();
+      provider = new FakeProvider().install();
+    });
+
+    async function listChargedCards(...edits: Edit[]): Promise<unknown[]> {
+      const checkout = new (await loadCheckout('another-card', ...edits))();
+      await expectRejection(checkout.pay('o-1', EMPTY_CARD), CardDeclined);
+      await checkout.pay('o-1', 'second');
+      await clock.advance(2 * 24 * 3600 * 1000);
+      provider.forgetKeys();
+      await checkout.pay('o-1', 'second');
+      return provider.charges.map(({ card }) => card);
+    }
+
+    it('charges once with "Paying with another card" and the same options', async () => {
+      expect(await listChargedCards(keepOptions)).to.deep.equal(['second']);
+    });
+
+    it('charges twice without those options', async () => {
+      expect(await listChargedCards()).to.deep.equal(['second', 'second']);
+    });
+
+    it('is refused by the provider without that recipe', async () => {
+      const billing = await load();
+      await expectRejection(billing.charge({ ...ORDER, card: EMPTY_CARD }), CardDeclined);
+      const error = await expectRejection(billing.charge({ ...ORDER, card: 'second' }), Error);
+
+      expect(error.message).to.equal('refused');
+    });
+  });
 
   describe('if the producer sends the order again after 13 days', () => {
     async function countCharges(...edits: Edit[]): Promise<number> {
@@ -59,17 +142,19 @@ describe('workers.md: the billing service', () => {
   });
 
   describe('if a worker has just crashed with the order', () => {
-    async function redeliver(...edits: Edit[]): Promise<unknown> {
+    /** Returns how long the delivery took on the manual clock. */
+    async function redeliver(...edits: Edit[]): Promise<number> {
       const billing = await load(...edits);
       const nowMs = clock.now();
       const lease = { nowMs, ttlMs: 3_600_000, inProgressUntilMs: nowMs + 15_000 };
-      await store.claim(toRequest({ id: 'Billing.charge#o-1', token: 'crashed', ...lease }));
-      return Promise.all([billing.charge(ORDER), clock.advance(30_000)]);
+      const id = getRecordId(billing.charge, [ORDER], billing);
+      await store.claim(toRequest({ id, token: 'crashed', ...lease }));
+      const delivery = billing.charge(ORDER).then(() => clock.now() - nowMs);
+      return (await Promise.all([delivery, clock.advance(30_000)]))[0];
     }
 
-    it('charges the order on the next delivery', async () => {
-      await redeliver();
-
+    it('charges the order on the next delivery, once the lease has expired', async () => {
+      expect(await redeliver()).to.be.at.least(15_000);
       expect(charges).to.equal(1);
     });
 

@@ -7,6 +7,7 @@ import { LocalDurableTestRunner } from '@aws/durable-execution-sdk-js-testing';
 import { expect } from 'chai';
 import { configureIdempotency, makeIdempotent } from '../../../lib/index.js';
 import { CliHarness } from '../../cli/harness.js';
+import { describeProviderTimeout } from '../../support/docs/charging-recipe.js';
 import { payments } from '../../support/docs/sample-app/orders.js';
 import { shipping } from '../../support/docs/sample-app/shipping.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
@@ -32,13 +33,23 @@ describe('durable-functions.md', () => {
     before(() => LocalDurableTestRunner.setupTestEnvironment({ skipTime: true }));
     after(() => LocalDurableTestRunner.teardownTestEnvironment());
 
-    /** Sends the order three times, ten days apart. Shipping is down during the first execution. */
-    async function sendOrder(marker: string, ...edits: Edit[]) {
+    async function deploy(marker: string, edits: Edit[]): Promise<DurableLambdaHandler> {
       const { handler } = await runGuideExample<{ handler: DurableLambdaHandler }>(
         'durable-functions.md',
         marker,
         { edits, load: (name) => import(name) },
       );
+      return handler;
+    }
+
+    describeProviderTimeout(async (...edits) => {
+      const handler = await deploy('// durable-step.ts', edits);
+      return (order) => new Execution(handler, order).outcome();
+    });
+
+    /** Sends the order three times, ten days apart. Shipping is down during the first execution. */
+    async function sendOrder(marker: string, ...edits: Edit[]) {
+      const handler = await deploy(marker, edits);
       const outcomes: unknown[] = [];
       let [charges, parcels] = [0, 0];
       mock.method(payments, 'charge', async () => `receipt ${++charges}`);

@@ -37,13 +37,13 @@ export async function waitForApproval(context: DurableContext): Promise<void> {
 
 type Invoke = (...args: Parameters<DurableLambdaHandler>) => ReturnType<DurableLambdaHandler>;
 
-/** One execution of a durable function for order o1, on AWS's local runner. */
+/** One execution of a durable function on AWS's local runner, for order o1 by default. */
 export class Execution {
   readonly #suspended = deferred();
   readonly #runner: LocalDurableTestRunner;
   readonly #ended: ReturnType<LocalDurableTestRunner['run']>;
 
-  constructor(handler: Invoke) {
+  constructor(handler: Invoke, order: Order = { id: 'o1' }) {
     // Lambda retries a failed invocation, but the local runner does not.
     const handlerFunction: Invoke = async (event, context) => {
       for (let attempt = 1; ; attempt++) {
@@ -59,7 +59,7 @@ export class Execution {
       }
     };
     this.#runner = new LocalDurableTestRunner({ handlerFunction });
-    this.#ended = this.#runner.run({ payload: { id: 'o1' } satisfies Order });
+    this.#ended = this.#runner.run({ payload: order });
   }
 
   /** Resolves once the function has asked for approval and an invocation has ended. */

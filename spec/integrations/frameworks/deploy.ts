@@ -117,7 +117,10 @@ export async function deploy(scenario: Scenario) {
   }
 }
 
-/** A payment provider that charges at once, but responds only after `respondFor`. */
+/**
+ * A payment provider that charges at once, but responds only after `respondFor`. It gets no
+ * downstream keys, so every run of the method is a charge.
+ */
 async function startProvider(chargeMs: number) {
   const charges: string[] = [];
   const endMs = deferred<number>();

@@ -9,8 +9,13 @@ import {
   overrideIdempotency,
   withIdempotencyOverrides,
 } from '../../../lib/testing/index.js';
+import {
+  describeHourlyResend,
+  describeProviderTimeout,
+  WITHOUT_DOWNSTREAM_KEY,
+} from '../../support/docs/charging-recipe.js';
 import { FakeProvider } from '../../support/docs/fake-provider.js';
-import { payments } from '../../support/docs/sample-app/orders.js';
+import { payments, type Order } from '../../support/docs/sample-app/orders.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
 import { deferred } from '../../support/deferred.js';
 import { mock } from '../../support/mock.js';
@@ -62,14 +67,31 @@ for (const [version, packageName] of Object.entries({ 6: 'middy-6', 7: '@middy/c
       ));
     }
 
-    function send({ key = 'k-1', amount = 5, remainingMs = 30_000 } = {}): Promise<unknown> {
+    function send({
+      key = 'k-1',
+      id = 'o-1',
+      amount = 5,
+      remainingMs = 30_000,
+    } = {}): Promise<unknown> {
       const event = {
         ...sampleEvents.httpRequest(),
         headers: { 'idempotency-key': key, origin: ORIGIN },
-        body: JSON.stringify({ id: 'o-1', amount }),
+        body: JSON.stringify({ id, amount }),
       };
       return handler(event, { getRemainingTimeInMillis: () => remainingMs } as Context);
     }
+
+    async function start(...edits: Edit[]) {
+      await deploy(...edits);
+      return (order: Order) => send({ ...order, key: order.id });
+    }
+
+    function retryAfterLease(): Promise<unknown> {
+      return withIdempotencyOverrides({ clock: manualClock(manualClock().now() + 60_000) }, send);
+    }
+
+    describeProviderTimeout(start);
+    describeHourlyResend(start);
 
     it('replays the response, and still runs the middleware', async () => {
       const hook = mock.fn();
@@ -154,14 +176,11 @@ for (const [version, packageName] of Object.entries({ 6: 'middy-6', 7: '@middy/c
     });
 
     describe('if a request reaches its deadline before the charge, and is retried', () => {
-      const addDownstreamKey: Edit[] = [
-        ['{ makeIdempotent }', '{ currentExecution, makeIdempotent }'],
-        ["?? '{}')", "$&, { idempotencyKey: currentExecution().downstreamKey('charge') }"],
-      ];
       // The retry looks before anything was charged.
       const addRecover: Edit = ["namespace: 'pay',", '$& recover: () => undefined,'];
 
-      async function countCharges(...edits: Edit[]): Promise<number> {
+      /** Counts the runs that reach the provider. */
+      async function countRuns(...edits: Edit[]): Promise<number> {
         await deploy(...edits);
         const provider = new FakeProvider().install();
         const thawed = deferred();
@@ -179,29 +198,43 @@ for (const [version, packageName] of Object.entries({ 6: 'middy-6', 7: '@middy/c
         );
         await setImmediate();
         const isFrozen = await Promise.race([hasResponded, setTimeout(50, false)]);
-        const later = { clock: manualClock(manualClock().now() + 60_000) };
-        expect(await withIdempotencyOverrides(later, send)).to.include({ statusCode: 201 });
+        expect(await retryAfterLease()).to.include({ statusCode: 201 });
         if (isFrozen) thawed.resolve();
         await setImmediate();
         expect(requests).to.equal(2);
-        return provider.charges.length;
+        return provider.requests;
       }
 
       for (const [title, edits, expected] of [
         ['once', [], 1],
         ['once with recover', [addRecover], 1],
-        [
-          'once with the early timeout and a downstream key',
-          [keepEarlyTimeout, ...addDownstreamKey],
-          1,
-        ],
         ['twice with the early timeout', [keepEarlyTimeout], 2],
         ['twice with the early timeout and recover', [keepEarlyTimeout, addRecover], 2],
       ] as const) {
-        it(`charges ${title}`, async () => {
-          expect(await countCharges(...edits)).to.equal(expected);
+        it(`calls the provider ${title}`, async () => {
+          expect(await countRuns(...edits)).to.equal(expected);
         });
       }
+    });
+
+    describe('if Lambda ends the handler after the charge, and the request is retried', () => {
+      async function countCharges(...edits: Edit[]): Promise<number> {
+        await deploy(...edits);
+        const provider = new FakeProvider().install();
+        provider.loseNextResponse(() => deferred<never>().promise);
+        void send();
+        await setImmediate();
+        expect(await retryAfterLease()).to.include({ statusCode: 201 });
+        return provider.charges.length;
+      }
+
+      it('charges once', async () => {
+        expect(await countCharges()).to.equal(1);
+      });
+
+      it('charges twice without the downstream key', async () => {
+        expect(await countCharges(WITHOUT_DOWNSTREAM_KEY)).to.equal(2);
+      });
     });
   });
 }

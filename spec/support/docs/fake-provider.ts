@@ -11,6 +11,8 @@ const timeOut: Failure = () => Promise.reject(new Error('timeout'));
 /** Like Stripe, replays the outcome of a known key, and refuses that key with other parameters. */
 export class FakeProvider {
   readonly charges: (Charge & ChargeRequest)[] = [];
+  /** Counts every request, because a downstream key hides a second run from `charges`. */
+  requests = 0;
   private readonly keys = new Map<string, { parameters: string; charge: Charge | undefined }>();
   private failure: { isProcessed: boolean; fail: Failure } | undefined;
 
@@ -45,6 +47,7 @@ export class FakeProvider {
   }
 
   async charge(request: ChargeRequest, key?: string): Promise<Charge> {
+    this.requests++;
     const { failure } = this;
     this.failure = undefined;
     if (failure?.isProcessed === false) return failure.fail();
