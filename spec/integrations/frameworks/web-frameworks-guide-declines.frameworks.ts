@@ -18,7 +18,7 @@ const ORDER_KEY: Edit = [/key: header.*/, "key: () => 'o-1',"];
 
 const chargeDirectly: Charge = (card) => payments.charge({ id: 'o-1', amount: 500, card });
 
-describe('web-frameworks.md: declined cards, with an order ID as the key', () => {
+describe('web-frameworks.md: declined cards', () => {
   let provider: FakeProvider;
   let chargeSavedCard: Charge;
   let server: Server;
@@ -40,7 +40,7 @@ describe('web-frameworks.md: declined cards, with an order ID as the key', () =>
   for (const [name, createServer] of Object.entries(recipes)) {
     const status = name === 'Hono' || name === 'Next.js' ? 'status' : 'statusCode';
     const advice: Edit[] = [
-      [/(key: \(\).*)(\s+recordResultIf.*)?/, `$1 ${ADVISED.replace('statusCode', status)},`],
+      [/(ttl: .*)(\s+recordResultIf.*)?/, `$1\n${ADVISED.replace('statusCode', status)},`],
     ];
 
     /** Pays one order with each card in turn. */
@@ -65,7 +65,33 @@ describe('web-frameworks.md: declined cards, with an order ID as the key', () =>
       return { statuses, charged: provider.charges.map(({ card }) => card) };
     }
 
-    describe(`in the ${name} recipe`, () => {
+    /** Sends a declined card and then a good one to the recipe's own route. */
+    async function switchCards(nextKey: string, ...edits: Edit[]) {
+      server = await createServer({ edits, onLog: () => undefined, refund: () => expect.fail() });
+      const url = `http://127.0.0.1:${String(await listen(server))}/payments`;
+      for (const [card, key] of Object.entries({ [EMPTY_CARD]: 'k-1', second: nextKey })) {
+        const headers = {
+          Authorization: 'Bearer token-of-ann',
+          'Content-Type': 'application/json',
+          'Idempotency-Key': key,
+        };
+        const body = JSON.stringify({ id: 'o-1', amount: 500, card });
+        await fetch(url, { method: 'POST', headers, body });
+      }
+      return { runs: provider.requests, charged: provider.charges.map(({ card }) => card) };
+    }
+
+    describe(`in the ${name} recipe, with the header as the key`, () => {
+      it('charges the second card if the client sends a new key', async () => {
+        expect(await switchCards('k-2')).to.deep.equal({ runs: 2, charged: ['second'] });
+      });
+
+      it('is refused by the provider if the client keeps its key', async () => {
+        expect(await switchCards('k-1')).to.deep.equal({ runs: 2, charged: [] });
+      });
+    });
+
+    describe(`in the ${name} recipe, with an order ID as the key`, () => {
       const AFTER_DECLINE = [EMPTY_CARD, EMPTY_CARD, 'second', 'second'];
 
       it('charges the second card once after a decline', async () => {
@@ -80,6 +106,12 @@ describe('web-frameworks.md: declined cards, with an order ID as the key', () =>
           statuses: [402, 402, 402, 402],
           charged: [],
         });
+      });
+
+      it('is refused by the provider with an unchanged downstream key', async () => {
+        const seen = await switchCards('k-2', ORDER_KEY, ...advice);
+
+        expect(seen).to.deep.equal({ runs: 2, charged: [] });
       });
 
       it('charges only the first card if it timed out', async () => {

@@ -5,15 +5,20 @@ import { bodyLimit } from 'hono/body-limit';
 import { validator } from 'hono/validator';
 import { configureIdempotency, MemoryStore } from '../../../lib/index.js';
 import { streamBytes } from '../../support/byte-stream.js';
-import { payments } from '../../support/docs/sample-app/orders.js';
+import {
+  describeHourlyResend,
+  describeProviderTimeout,
+} from '../../support/docs/charging-recipe.js';
+import { payments, type Order } from '../../support/docs/sample-app/orders.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
 import { deferred } from '../../support/deferred.js';
 import { dropRequest, InterceptedStore } from '../../support/intercepted-store.js';
 import { listen } from '../../support/listen.js';
 import { mock } from '../../support/mock.js';
 import { environment } from './environment.js';
-import { recipes, type Refund } from './web-servers.js';
+import { loadNextRoute, recipes, type FetchHandler, type Refund } from './web-servers.js';
 
+const PAYMENTS_URL = 'http://localhost/payments';
 const REQUEST = { path: '/payments', key: 'k', customer: 'ann', body: { amount: 5 } as object };
 
 function toInit(changes: Partial<typeof REQUEST>): RequestInit {
@@ -27,11 +32,43 @@ function toInit(changes: Partial<typeof REQUEST>): RequestInit {
 }
 
 /** The default request, padded to `chunks` bytes that arrive one at a time. */
-function toChunkedRequest(chunks: number) {
+function toChunkedRequest(chunks: number, changes: Partial<typeof REQUEST> = {}) {
   const { body, countSentChunks } = streamBytes(JSON.stringify(REQUEST.body).padEnd(chunks));
-  const request = new Request('http://localhost/', { ...toInit({}), body, duplex: 'half' });
+  const request = new Request(PAYMENTS_URL, { ...toInit(changes), body, duplex: 'half' });
   return { request, countSentChunks };
 }
+
+/** Counts the chunks that a clone has left queued in the request. */
+async function countUnreadChunks({ body, bodyUsed }: Request): Promise<number> {
+  let chunks = 0;
+  if (!bodyUsed) await body!.pipeTo(new WritableStream({ write: () => void chunks++ }));
+  return chunks;
+}
+
+async function loadHono(edits: readonly Edit[] = []) {
+  return runGuideExample<{ app: Hono; idempotent: MiddlewareHandler }>(
+    'web-frameworks.md',
+    "from 'hono'",
+    { ...environment, edits },
+  );
+}
+
+const respondWith500 = () => new Response('Failed', { status: 500 });
+
+/** Each loads its recipe's route. With a `handler`, that replaces the route's own code. */
+const fetchRoutes = {
+  async Hono(edits: Edit[], handler?: FetchHandler): Promise<FetchHandler> {
+    const { app, idempotent } = await loadHono(edits);
+    const route = handler ? new Hono().all('*', idempotent, (c) => handler(c.req.raw)) : app;
+    route.onError(respondWith500);
+    return async (request) => route.fetch(request);
+  },
+
+  async 'Next.js'(edits: Edit[], handler?: FetchHandler): Promise<FetchHandler> {
+    const { POST, protect } = await loadNextRoute({ edits, onLog: () => undefined });
+    return (request) => (handler ? protect(request, handler) : POST(request)).catch(respondWith500);
+  },
+};
 
 describe('web-frameworks.md', () => {
   let memory: MemoryStore;
@@ -79,6 +116,14 @@ describe('web-frameworks.md', () => {
           return { status: response.status, text: await response.text() };
         };
       }
+
+      async function startOrders(...edits: Edit[]) {
+        const send = await start(...edits);
+        return (order: Order) => send({ key: order.id, body: order });
+      }
+
+      describeProviderTimeout(startOrders);
+      describeHourlyResend(startOrders);
 
       describe('with one key from two customers on two routes', () => {
         /** Returns the number of different responses. */
@@ -216,12 +261,8 @@ describe('web-frameworks.md', () => {
     });
   }
 
-  it("put Hono's `bodyLimit` first, or header() reads the whole body", async () => {
-    const { idempotent } = await runGuideExample<{ idempotent: MiddlewareHandler }>(
-      'web-frameworks.md',
-      "from 'hono'",
-      environment,
-    );
+  it("put Hono's `bodyLimit` first, or the recipe reads the whole body", async () => {
+    const { idempotent } = await loadHono();
     const limit = bodyLimit({ maxSize: 4096 });
     async function upload(key: string, kilobytes: number, middleware: MiddlewareHandler[]) {
       let readKilobytes = 0;
@@ -247,35 +288,131 @@ describe('web-frameworks.md', () => {
     expect(effects).to.deep.equal(['small']);
   });
 
-  describe('read the body first in Hono, to accept over 16,000 chunks', () => {
-    const readFirst: Edit = ['const request =', 'await c.req.arrayBuffer(); $&'];
-    const replaceRaw: Edit = ['c.res =', 'c.req.raw = request; $&'];
+  for (const [name, loadRoute] of Object.entries(fetchRoutes)) {
+    describe(`reading the body in ${name}`, () => {
+      beforeEach(() => mock.method(payments, 'charge', async () => `${effects.push('charge')}`));
+      afterEach(() => mock.restoreAll());
 
-    async function postTwice(...edits: Edit[]): Promise<number[]> {
-      const { idempotent } = await runGuideExample<{ idempotent: MiddlewareHandler }>(
-        'web-frameworks.md',
-        "from 'hono'",
-        { ...environment, edits },
-      );
-      const app = new Hono()
-        .post('/', idempotent, async (c) =>
-          c.json(effects.push((await c.req.raw.text()).trim()), 201),
-        )
-        .onError((_error, c) => c.text('Failed', 500));
-      const post = async () => (await app.fetch(toChunkedRequest(16_001).request)).status;
-      return [await post(), await post()];
+      it("queues none of a flood's chunks, unless it clones the original", async () => {
+        async function flood(...edits: Edit[]): Promise<number> {
+          const { request } = toChunkedRequest(15_990);
+          expect(await (await loadRoute(edits))(request)).to.include({ status: 201 });
+          return countUnreadChunks(request);
+        }
+        const cloneOriginal: Edit =
+          name === 'Hono'
+            ? ['c.req.raw.bodyUsed', 'true']
+            : ['readRequest(original)', 'readRequest(original.clone())'];
+
+        expect(await flood()).to.equal(0);
+        expect(await flood(cloneOriginal), 'control').to.equal(15_990);
+      });
+
+      it('runs a body of over 16,000 chunks once, but only as a new Request', async () => {
+        async function postTwice(...edits: Edit[]): Promise<number[]> {
+          const route = await loadRoute(edits);
+          const post = async () => (await route(toChunkedRequest(16_001).request)).status;
+          return [await post(), await post()];
+        }
+        const keepOriginal: Edit = [/const bytes =.*?body \}\);/s, 'const request = original;'];
+
+        expect(await postTwice()).to.deep.equal([201, 201]);
+        expect(await postTwice(keepOriginal), 'control').to.deep.equal([500, 500]);
+        expect(effects).to.deep.equal(['charge']);
+      });
+
+      it("leaves an anonymous client's body unread, because it authenticates first", async () => {
+        async function postAnonymously(...edits: Edit[]): Promise<number> {
+          const { request, countSentChunks } = toChunkedRequest(100, { customer: 'stranger' });
+          expect(await (await loadRoute(edits))(request)).to.include({ ok: false });
+          return countSentChunks();
+        }
+        const readFirst: Edit = [/(const user =.*)\s+(const bytes =.*)/, '$2 $1'];
+
+        // A stream buffers one chunk by itself.
+        expect(await postAnonymously()).to.equal(1);
+        expect(await postAnonymously(readFirst), 'control').to.equal(100);
+        expect(effects).to.deep.equal([]);
+      });
+
+      /** Sends a request twice. The handler responds with the form's amount, or the body in hex. */
+      async function echoTwice(init: RequestInit, ...edits: Edit[]): Promise<string[]> {
+        const route = await loadRoute(edits, async (request) => {
+          effects.push('echo');
+          if (!request.headers.has('Content-Type'))
+            return new Response(Buffer.from(await request.arrayBuffer()).toString('hex'));
+          return new Response((await request.formData()).get('amount'));
+        });
+        const headers = { 'Idempotency-Key': 'k', Authorization: 'Bearer token-of-ann' };
+        const send = async () =>
+          (await route(new Request(PAYMENTS_URL, { method: 'POST', headers, ...init }))).text();
+        return [await send(), await send()];
+      }
+
+      const form = new FormData();
+      form.set('amount', '5');
+      const BINARY = { body: Uint8Array.of(0xff) };
+
+      for (const [kind, init, echo] of [
+        ['a multipart form', { body: form }, '5'],
+        ['a URL-encoded form', { body: new URLSearchParams({ amount: '5' }) }, '5'],
+        ['a binary body', BINARY, 'ff'],
+        ['an empty POST', {}, ''],
+        ['a GET', { method: 'GET' }, ''],
+      ] as const) {
+        it(`runs once for ${kind}`, async () => {
+          expect(await echoTwice(init)).to.deep.equal([echo, echo]);
+          expect(effects).to.deep.equal(['echo']);
+        });
+      }
+
+      it('corrupts a binary body if it copies the text', async () => {
+        const copyText: Edit = [
+          'await original.arrayBuffer()',
+          'Buffer.from(await original.text())',
+        ];
+
+        expect(await echoTwice(BINARY, copyText)).to.deep.equal(['efbfbd', 'efbfbd']);
+      });
+
+      it('fails a GET if the copy has an empty body instead of none', async () => {
+        const echoes = await echoTwice({ method: 'GET' }, ['bytes : null', 'bytes : bytes']);
+
+        expect(echoes).to.deep.equal(['Failed', 'Failed']);
+      });
+    });
+  }
+
+  describe("Hono's route, with a validator before the recipe and an awaiting middleware after", () => {
+    const addMiddleware: Edit[] = [
+      ['import { Hono }', "import { validator } from 'hono/validator'; $&"],
+      [
+        ' idempotent, ',
+        "validator('json', (order) => order), $& async (_c, next) => next(await null), ",
+      ],
+    ];
+
+    afterEach(() => mock.restoreAll());
+
+    async function postTwice(...edits: Edit[]) {
+      const charge = mock.method(payments, 'charge');
+      const route = await fetchRoutes.Hono([...addMiddleware, ...edits]);
+      const post = async () => (await route(new Request(PAYMENTS_URL, toInit({})))).status;
+      return { statuses: [await post(), await post()], runs: charge.mock.callCount() };
     }
 
-    it('runs the request once', async () => {
-      expect(await postTwice(readFirst, replaceRaw)).to.deep.equal([201, 201]);
-      expect(effects).to.deep.equal(['{"amount":5}']);
+    it('runs once', async () => {
+      expect(await postTwice()).to.deep.equal({ statuses: [201, 201], runs: 1 });
     });
 
-    it('fails if either step is missing', async () => {
-      expect(await postTwice(replaceRaw)).to.deep.equal([500, 500]);
-      expect(await postTwice(readFirst)).to.deep.equal([500, 500]);
-      expect(effects).to.deep.equal([]);
-    });
+    for (const [mistake, edit] of [
+      ['the recipe ignores that the body was read', ['c.req.raw.bodyUsed', 'false']],
+      ['the route calls currentExecution() itself', ['c.var.execution', 'currentExecution()']],
+    ] as const) {
+      it(`fails if ${mistake}`, async () => {
+        expect(await postTwice(edit)).to.deep.equal({ statuses: [500, 500], runs: 0 });
+      });
+    }
   });
 
   describe('validate the request first', () => {
@@ -285,11 +422,7 @@ describe('web-frameworks.md', () => {
 
     /** Sends an invalid order to Hono, corrects it, and retries that. */
     async function run(arrange: (idempotent: MiddlewareHandler) => MiddlewareHandler[]) {
-      const { idempotent } = await runGuideExample<{ idempotent: MiddlewareHandler }>(
-        'web-frameworks.md',
-        "from 'hono'",
-        environment,
-      );
+      const { idempotent } = await loadHono();
       const app = new Hono()
         .use(...arrange(idempotent))
         .post('/', (c) => c.json(effects.push('charge'), 201, { 'Set-Cookie': 'session=SECRET' }));
@@ -315,73 +448,29 @@ describe('web-frameworks.md', () => {
     });
 
     describe('in Next.js', () => {
-      const readFirst: Edit = [
-        /export async function POST.*/,
-        `import { authenticate } from './auth.js';
-        export async function POST(original: Request) {
-          const { url, method, headers } = original;
-          await authenticate(headers.get('Authorization'));
-          const body = await original.arrayBuffer();
-          const request = new Request(url, { method, headers, body });`,
-      ];
-      const validateBefore = (code: string, order = 'new Response(body).json()'): Edit => [
-        code,
-        `if (!(await ${order}).amount) return new Response('No amount', { status: 400 }); $&`,
-      ];
-      const advice = [readFirst, validateBefore('return respondOnce')];
-
-      beforeEach(() => {
-        mock.method(payments, 'charge', async (order: unknown) => {
-          effects.push(JSON.stringify(order));
-          return 'receipt';
-        });
-      });
       afterEach(() => mock.restoreAll());
 
-      async function post(edits: Edit[], ...requests: Request[]): Promise<number[]> {
-        const { POST } = await runGuideExample<{ POST: (request: Request) => Promise<Response> }>(
-          'web-frameworks.md',
-          'function POST',
-          { ...environment, edits },
-        );
+      /** Adds a check below `comment`. Sends an invalid order, corrects it, and retries that. */
+      async function validateAt(comment: string) {
+        const check = "if (!order.amount) return new Response('No amount', { status: 400 });";
+        const charge = mock.method(payments, 'charge');
+        const route = await fetchRoutes['Next.js']([[comment, `$&\n${check}`]]);
         const statuses = [];
-        for (const request of requests) statuses.push((await POST(request)).status);
-        return statuses;
+        for (const body of [{}, REQUEST.body, REQUEST.body])
+          statuses.push((await route(new Request(PAYMENTS_URL, toInit({ body })))).status);
+        return { statuses, runs: charge.mock.callCount() };
       }
 
-      it('runs a corrected request only if the check comes before respondOnce', async () => {
-        const attempts = (key: string) =>
-          [{}, REQUEST.body, REQUEST.body].map(
-            (body) => new Request('http://localhost/', toInit({ key, body })),
-          );
-        const lateCheck = [readFirst, validateBefore('const order')];
+      it('runs the corrected request once', async () => {
+        const seen = await validateAt('// Validate the order here.');
 
-        expect(await post(advice, ...attempts('early'))).to.deep.equal([400, 201, 201]);
-        expect(await post(lateCheck, ...attempts('late'))).to.deep.equal([400, 422, 422]);
-        expect(effects).to.deep.equal(['{"amount":5}']);
+        expect(seen).to.deep.equal({ statuses: [400, 201, 201], runs: 1 });
       });
 
-      it('accepts tiny chunks, which a check of a clone queues past the limit', async () => {
-        const { request, countSentChunks } = toChunkedRequest(17_000);
-        const checkClone = validateBefore('return respondOnce', 'request.clone().json()');
+      it('refuses the corrected request if the check is inside respondOnce', async () => {
+        const seen = await validateAt('// Call this before the first await.');
 
-        expect(await post([checkClone], request)).to.deep.equal([500]);
-        expect(countSentChunks()).to.equal(17_000);
-        expect(await post(advice, toChunkedRequest(17_000).request)).to.deep.equal([201]);
-        expect(effects).to.deep.equal(['{"amount":5}']);
-      });
-
-      it('keeps the bytes of an upload, which text() corrupts', async () => {
-        const readHex: Edit = [
-          'await request.json()',
-          "Buffer.from(await request.arrayBuffer()).toString('hex')",
-        ];
-        const upload = (key: string) =>
-          new Request('http://localhost/', { ...toInit({ key }), body: Uint8Array.of(0xff) });
-        await post([readFirst, readHex], upload('bytes'));
-        await post([readFirst, readHex, ['original.arrayBuffer', 'original.text']], upload('text'));
-
-        expect(effects).to.deep.equal(['"ff"', '"efbfbd"']);
+        expect(seen).to.deep.equal({ statuses: [400, 422, 422], runs: 0 });
       });
     });
   });

@@ -15,8 +15,32 @@ export interface RecipeSetup {
   readonly onLog: (line: string) => void;
 }
 
-function load<Exports>(marker: string, { edits, onLog }: RecipeSetup): Promise<Exports> {
+type LoadOptions = Pick<RecipeSetup, 'edits' | 'onLog'>;
+
+function load<Exports>(marker: string, { edits, onLog }: LoadOptions): Promise<Exports> {
   return runGuideExample('web-frameworks.md', marker, { ...environment, edits, onLog });
+}
+
+export type FetchHandler = (request: Request) => Promise<Response>;
+
+/** `protect` is another route with the recipe's two calls. Its handler gets the new request. */
+export async function loadNextRoute(options: LoadOptions) {
+  const { POST, readRequest, respondOnce } = await load<{
+    POST: FetchHandler;
+    readRequest: (original: Request) => Promise<Request>;
+    respondOnce: (request: Request, handler: () => Promise<Response>) => Promise<Response>;
+  }>('function POST', {
+    ...options,
+    edits: [
+      ...options.edits,
+      ['export async function POST', 'export { readRequest, respondOnce };\n$&'],
+    ],
+  });
+  async function protect(original: Request, handler: FetchHandler): Promise<Response> {
+    const request = await readRequest(original);
+    return respondOnce(request, () => handler(request));
+  }
+  return { POST, protect };
 }
 
 async function toResponse(refund: Refund): Promise<Response> {
@@ -61,16 +85,10 @@ export const recipes = {
 
   /** Next.js passes a `Request` to the `POST` of the route's file, and sends its `Response`. */
   async 'Next.js'(setup: RecipeSetup): Promise<Server> {
-    const { POST, respondOnce } = await load<{
-      POST: (request: Request) => Promise<Response>;
-      respondOnce: (request: Request, handler: () => Promise<Response>) => Promise<Response>;
-    }>('function POST', {
-      ...setup,
-      edits: [...setup.edits, ['export async function POST', 'export { respondOnce };\n$&']],
-    });
+    const { POST, protect } = await loadNextRoute(setup);
     return serveFetch((request) =>
       request.url.endsWith('/refunds')
-        ? respondOnce(request, () => toResponse(setup.refund))
+        ? protect(request, () => toResponse(setup.refund))
         : POST(request),
     );
   },
