@@ -26,6 +26,7 @@ const HTTP_CLIENTS = 12;
 const CHARGES_BEFORE_STOP = {
   'steady requests': 20,
   'keep-alive requests': 20,
+  'five slow calls': 5,
   'clients that hang up': 10,
   'a busy worker': 10,
   'a worker with slow jobs': 6,
@@ -221,6 +222,10 @@ async function startWork(work: Work, server: Server, queue: Queue): Promise<stri
     return (await queue.getCompleted()).map(({ data }) => data.orderId);
   }
   if (work === 'clients that hang up') return sendAndHangUp(server);
+  if (work === 'five slow calls') {
+    await Promise.all(Array.from({ length: 5 }, () => sendOrder(server, false, 'slow-').isPaid));
+    return [];
+  }
   if (work.endsWith('requests')) {
     const agent = new Agent({ keepAlive: work === 'keep-alive requests' });
     const clients = Array.from({ length: HTTP_CLIENTS }, (_, index) =>
@@ -241,8 +246,8 @@ async function publishSteadily(server: Server, redis: Redis, pattern: string): P
   return [];
 }
 
-function sendOrder(server: Server, agent: Agent | false) {
-  const orderId = randomUUID();
+function sendOrder(server: Server, agent: Agent | false, prefix = '') {
+  const orderId = prefix + randomUUID();
   const sent = request(`${server.list('listening')[0]!}/${orderId}`, { method: 'POST', agent });
   const isPaid = new Promise<boolean>((resolve) => {
     sent.on('response', (response) => resolve(response.resume().statusCode === 201));

@@ -122,6 +122,17 @@ describe('docker stop', () => {
         });
       }
 
+      const fiveCalls = { ...GUIDE, work: 'five slow calls' } as const;
+      const getWithMain = addRow(fiveCalls);
+      const getWithoutHooks = addRow({
+        ...fiveCalls,
+        skips: ['enabling hooks', 'ending keep-alive'],
+      });
+      it('charges five running calls once with main.ts, and twice without it', async () => {
+        expect(await getWithMain()).to.include({ ...NO_HARM, charged: 5, neededSigkill: false });
+        expect(await getWithoutHooks()).to.include({ charged: 5, repeated: 5 });
+      });
+
       const openWorker = { ...HOOKS_ONLY, ...SLOW_JOBS };
       const getDrained = addRow({ ...openWorker, skips: ['stopping work'] });
       const getUndrained = addRow({ ...openWorker, closesIn: 'no hook' });

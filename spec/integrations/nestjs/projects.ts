@@ -65,10 +65,23 @@ async function createProject({ major, type, runner, types, config }: Version): P
     // Each example starts with a comment that names its file.
     if (language === 'ts') write(/^\/\/ (\S+\.ts)\n/.exec(code)![1]!, code);
   }
+  write('src/prepare-shutdown.ts', extractShutdownSetup());
   const compilerOptions = { ...COMPILER_OPTIONS, types: ['node', types] };
   write('tsconfig.json', JSON.stringify({ compilerOptions }));
   write('package.json', JSON.stringify({ type }));
   write(`${runner}.config.mjs`, `export default ${JSON.stringify(config)};`);
   await runCommand(project, [path.join(root, 'node_modules/.bin/tsc')]);
   return project;
+}
+
+/** Turns the lines that a reader merges into main.ts into a function, whose caller can skip parts. */
+function extractShutdownSetup(): string {
+  const { code } = guide('nestjs.md').blocks.find(({ code }) => code.startsWith('// src/main.ts'))!;
+  const lines = /NestFactory\.create\(AppModule\);(.*)await app\.listen/s
+    .exec(code)![1]!
+    .replace('app.enableShutdownHooks', "if (!skips.includes('enabling hooks')) $&")
+    .replace('process.once', "if (!skips.includes('ending keep-alive')) $&");
+  return `
+    import type { INestApplication } from '@nestjs/common';
+    export function prepareShutdown(app: INestApplication, skips: string[]) {${lines}}`;
 }

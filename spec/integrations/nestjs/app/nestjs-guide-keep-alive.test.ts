@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Controller, Get } from '@nestjs/common';
 import { ExpressAdapter } from '@nestjs/platform-express';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
-import { endKeepAliveOnSigterm } from '../src/keep-alive.js';
+import { prepareShutdown } from '../src/prepare-shutdown.js';
 import { compile, deferred } from './support.js';
 
 @Controller()
@@ -30,7 +30,7 @@ async function closesInTime(
   get(await app.getUrl(), { agent }, (response) => response.resume());
   await app.get(Reports).started.promise;
   if (followsGuide) {
-    endKeepAliveOnSigterm(server);
+    prepareShutdown(app, ['enabling hooks']);
     // A real signal would stop the test runner.
     process.rawListeners('SIGTERM').at(-1)!('SIGTERM');
   }

@@ -1,4 +1,4 @@
-/* The application that ../deploy.ts stops. billing.ts and keep-alive.ts come from nestjs.md. */
+/* The application that ../deploy.ts stops. billing.ts and prepare-shutdown.ts come from nestjs.md. */
 import 'reflect-metadata';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BullModule } from '@nestjs/bullmq';
@@ -12,8 +12,8 @@ import { PostgresStore } from 'mayfly-idempotency/postgres';
 import { RedisStore } from 'mayfly-idempotency/redis';
 import { Pool } from 'pg';
 import { Billing, Connections } from './billing.js';
-import { endKeepAliveOnSigterm } from './keep-alive.js';
 import { PaymentsService, report, setup } from './payments.service.js';
+import { prepareShutdown } from './prepare-shutdown.js';
 
 const { name, databaseUrl, connection, client, closesIn, skips, invoices } = setup;
 const pool = new Pool({ connectionString: databaseUrl });
@@ -79,8 +79,7 @@ function createModule(): DynamicModule {
 
 async function start(): Promise<void> {
   const app = await NestFactory.create(createModule(), { logger: false });
-  if (!skips.includes('enabling hooks')) app.enableShutdownHooks();
-  if (!skips.includes('ending keep-alive')) endKeepAliveOnSigterm(app.getHttpServer());
+  prepareShutdown(app, skips);
   if (setup.work === 'messages with two calls') {
     app.connectMicroservice({ transport: Transport.REDIS, options: connection });
     await app.startAllMicroservices();
