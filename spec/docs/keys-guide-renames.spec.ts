@@ -242,6 +242,26 @@ describe('keys.md: on Lambda', () => {
   });
 });
 
+// A Web Function has no AWS_LAMBDA_FUNCTION_NAME.
+describe('keys.md: on Lambda Web Functions', () => {
+  const orders = (namespace?: string) => withNames('Orders', 'place', namespace);
+
+  it("pin a moved method's old name as a literal string", async () => {
+    const move = (moved: Deployment) => chargeAcross({ ...orders(), lambdaFunction: 'api' }, moved);
+    const fromVariable = "process.env.AWS_LAMBDA_FUNCTION_NAME + '/Orders.place'";
+    const computed = { code: orders('PIN').code.replace("'PIN'", fromVariable) };
+
+    expect(await move(orders('api/Orders.place'))).to.deep.equal(ONCE_EACH);
+    expect(await move(orders())).to.deep.equal(CHARGED_AGAIN);
+    expect(await move(computed)).to.deep.equal(CHARGED_AGAIN);
+  });
+
+  it('give different operations different namespaces, or the second skips an order', async () => {
+    expect(await chargeAcross(orders('bill'), orders('ship'))).to.deep.equal(['o-1', 'o-1', 'o-2']);
+    expect(await chargeAcross(orders(), orders())).to.deep.equal(['o-1', 'o-2']);
+  });
+});
+
 describe('keys.md: set namespaces or keep names in a minified build', () => {
   const minify = (before: Deployment, after: Deployment, keepNames = false) =>
     chargeAcross(before, { ...after, build: { minify: true, keepNames } }).catch(String);

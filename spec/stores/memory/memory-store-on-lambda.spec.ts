@@ -7,15 +7,21 @@ describe('the warning about MemoryStore on Lambda', () => {
   const createStores = () => [new MemoryStore(), new MemoryStore()];
 
   beforeEach(() => processState.warnings.delete('MAYFLY_MEMORY_STORE_ON_LAMBDA'));
-  afterEach(() => delete process.env['AWS_LAMBDA_FUNCTION_NAME']);
 
-  it('is emitted once per process', async () => {
-    process.env['AWS_LAMBDA_FUNCTION_NAME'] = 'orders';
+  for (const [kind, variable, value] of [
+    ['an ordinary function', 'AWS_LAMBDA_FUNCTION_NAME', 'orders'],
+    ['a Web Function', 'AWS_LAMBDA_HTTP_ENDPOINT', '127.0.0.1:3000'],
+  ] as const) {
+    it(`is emitted once per process in ${kind}`, async () => {
+      process.env[variable] = value;
 
-    const warnings = await captureWarnings(createStores);
+      const warnings = await captureWarnings(createStores).finally(() =>
+        Reflect.deleteProperty(process.env, variable),
+      );
 
-    expect(warnings.map(({ code }) => code)).to.deep.equal(['MAYFLY_MEMORY_STORE_ON_LAMBDA']);
-  });
+      expect(warnings.map(({ code }) => code)).to.deep.equal(['MAYFLY_MEMORY_STORE_ON_LAMBDA']);
+    });
+  }
 
   it('is not emitted outside Lambda', async () => {
     expect(await captureWarnings(createStores)).to.deep.equal([]);
