@@ -2,11 +2,10 @@ import { rejects } from 'node:assert/strict';
 import { expect } from 'chai';
 import { describeBlocks } from '../support/docs/blocks.js';
 import { examples, findSuite, namedExamples } from '../support/docs/examples.js';
-import * as redis from '../support/docs/sample-app/redis.js';
 import { root } from '../support/docs/pages.js';
 import { runExample } from '../support/docs/run-example.js';
 
-const load = (name: string): unknown => (name === 'redis' ? redis : import(name));
+const load = (name: string): unknown => import(name);
 
 describe('the examples in the README and the guides', () => {
   describeBlocks({ folder: root, load });

@@ -4,9 +4,11 @@ import { expect } from 'chai';
 import { Idempotent, isFinalResponse, makeIdempotent, MemoryStore } from '../../../lib/index.js';
 import { isSerializationFailure, PostgresStore } from '../../../lib/stores/postgres/index.js';
 import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
+import { root } from '../../support/docs/pages.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
 import { deferred } from '../../support/deferred.js';
 import { expectRejection } from '../../support/expect-rejection.js';
+import { runCommand } from '../../support/run-command.js';
 import { clients, managedClients, type ClientFixture } from './clients.js';
 import {
   createPlace,
@@ -23,6 +25,43 @@ describe('transactions.md', () => {
   const db = new TestDatabase();
   const countOrders = async (id = 'o-1') => (await db.count(id))?.['orders'];
   beforeEach(() => db.query('delete from orders; delete from idempotency'));
+
+  describe('the first example, if PostgreSQL closes its idle connection before the retry', () => {
+    const closeIdleConnection: Edit = [
+      'const retry',
+      `const { rows: [{ pid }] } = await pool.query('select pg_backend_pid() as pid');
+      const admin = new Pool(pool.options);
+      await Promise.all([
+        new Promise((resolve) => pool.once('remove', resolve)),
+        admin.query('select pg_terminate_backend($1)', [pid]),
+      ]);
+      await admin.end();
+      $&`,
+    ];
+
+    /** Uses another process, which the control crashes. Resolves to its output. */
+    function run(...edits: Edit[]): Promise<string> {
+      const connect: Edit = ['new Pool()', `new Pool({ connectionString: '${db.url}' })`];
+      const script = `
+        const { runGuideExample } = require('./spec/support/docs/run-guide-example.ts');
+        const { load } = require('./spec/stores/postgres/test-database.ts');
+        const edits = ${JSON.stringify([connect, closeIdleConnection, ...edits])};
+        runGuideExample('transactions.md', 'new Pool()', { load, edits, onLog: console.log });`;
+      const node = [process.execPath, '-r', 'ts-node/register/transpile-only'];
+      return runCommand(root, [...node, '--eval', script]);
+    }
+
+    it('logs the error, and replays the order', async () => {
+      expect(await run()).to.match(/terminating connection.*\ntrue\n$/s);
+      expect(await countOrders()).to.equal(1);
+    });
+
+    it('control: the process crashes without the listener', async () => {
+      const error = await expectRejection(run(["pool.on('error', console.error);", '']), Error);
+
+      expect(error.message).to.include('terminating connection');
+    });
+  });
 
   describe('write through `tx`', () => {
     for (const [through, orders] of [

@@ -1,9 +1,16 @@
 import { once, type EventEmitter } from 'node:events';
+import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { currentExecution, makeIdempotent } from '../../../lib/index.js';
-import { RedisStore } from '../../../lib/stores/redis/index.js';
+import { RedisStore, type RedisClientLike } from '../../../lib/stores/redis/index.js';
 import { guide } from '../../support/docs/pages.js';
+import { runDocstringExample } from '../../support/docs/run-docstring-example.js';
+import {
+  runGuideExample,
+  type Edit,
+  type EditedExampleOptions,
+} from '../../support/docs/run-guide-example.js';
 import { captureWarnings } from '../../support/capture-warnings.js';
 import {
   freePort,
@@ -17,6 +24,17 @@ import { send, waitForReply } from './cluster-harness.js';
 import { RedisHarness } from './harness.js';
 
 type Event = (server: RedisServer, redis: ConnectedClient) => Promise<unknown>;
+
+type RunSetup = (
+  options: EditedExampleOptions,
+) => Promise<{ client: RedisClientLike & { disconnect(): void } }>;
+
+const runGuideSetup: RunSetup = ({ edits = [], ...options }) =>
+  runGuideExample('redis.md', 'new RedisStore', {
+    ...options,
+    edits: [...edits, ['const client', 'export $&']],
+  });
+const runDocstringSetup: RunSetup = (options) => runDocstringExample('redis-store.ts', options);
 
 const crash: Event = (server) => server.restart();
 
@@ -116,6 +134,22 @@ describe('redis.md', () => {
       return runs;
     }
 
+    async function countSetupRuns(runSetup: RunSetup, ...edits: Edit[]): Promise<number> {
+      const proxy = await TcpProxy.start(`redis://127.0.0.1:${harness.port}`);
+      const { client } = await runSetup({
+        edits: [["process.env['REDIS_URL']", `'${proxy.url}'`], ...edits],
+        load: () => createRequire(__filename)('ioredis-6'),
+      });
+      const runs = await countRunsAfterSilentDrop(
+        proxy,
+        new RedisStore({ client }),
+        harness.store(),
+      );
+      client.disconnect();
+      proxy.close();
+      return runs;
+    }
+
     async function countClusterRuns(options: object): Promise<number> {
       const server = await startRedisServer({
         'cluster-enabled': 'yes',
@@ -147,6 +181,7 @@ describe('redis.md', () => {
       return Promise.race([failed, sleep(2 * socketTimeout, false)]).finally(redis.close);
     }
 
+    const noTimeout: Edit = [/socketTimeout: \d+/, ''];
     const withTimeout = () => ({ clientOptions: { socketTimeout } });
     const withNodeRedisTimeout = (port: number) => ({
       clientOptions: {
@@ -158,8 +193,14 @@ describe('redis.md', () => {
     const scenarios: readonly (readonly [title: string, run: () => unknown, expected: unknown])[] =
       [
         ['ioredis 5 runs ten calls once each', () => countRuns('ioredis 5', withTimeout), 10],
-        ['so does ioredis 6', () => countRuns('ioredis 6', withTimeout), 10],
-        ['control: without it, they run twice', () => countRuns('ioredis 6'), 20],
+        ['so does the setup, with ioredis 6', () => countSetupRuns(runGuideSetup), 10],
+        ['control: without it, they run twice', () => countSetupRuns(runGuideSetup, noTimeout), 20],
+        ["is set in RedisStore's example", () => countSetupRuns(runDocstringSetup), 10],
+        [
+          'control: that example without it',
+          () => countSetupRuns(runDocstringSetup, noTimeout),
+          20,
+        ],
         ['works on a cluster', () => countClusterRuns({ redisOptions: { socketTimeout } }), 10],
         ['control: not outside `redisOptions`', () => countClusterRuns({ socketTimeout }), 20],
         ['leaves an idle client connected', () => disconnectsAfter('PING'), false],

@@ -8,7 +8,6 @@ import { root } from './pages.js';
 /** Third-party names that examples use without an import. */
 const THIRD_PARTY = {
   DataSource: "import { DataSource } from 'typeorm';",
-  DynamoDBClient: "import { DynamoDBClient } from '@aws-sdk/client-dynamodb';",
   pool: "import type { Pool } from 'pg'; declare const pool: Pool;",
 };
 

@@ -6,7 +6,7 @@ import { runExample, type ExampleEnvironment } from './run-example.js';
 /** Replaces code in an example, usually to take the advice out of it for a control. */
 export type Edit = readonly [from: string | RegExp, to: string];
 
-interface GuideExampleOptions extends Partial<ExampleEnvironment> {
+export interface EditedExampleOptions extends Partial<ExampleEnvironment> {
   /** Each edit applies to the block and to the blocks that it imports, and must change one. */
   readonly edits?: readonly Edit[];
 }
@@ -15,11 +15,17 @@ interface GuideExampleOptions extends Partial<ExampleEnvironment> {
 export async function runGuideExample<Exports>(
   page: string,
   marker: string,
-  { edits = [], load = (name) => import(name), ...environment }: GuideExampleOptions = {},
+  options?: EditedExampleOptions,
 ): Promise<Exports> {
   const blocks = guide(page).blocks.filter(({ code }) => code.includes(marker));
   expect(blocks, `blocks with ${marker}`).to.have.length(1);
-  const { code } = blocks[0]!;
+  return runEditedExample(blocks[0]!.code, options);
+}
+
+export async function runEditedExample<Exports>(
+  code: string,
+  { edits = [], load = (name) => import(name), ...environment }: EditedExampleOptions = {},
+): Promise<Exports> {
   const imported = [...namedExamples].filter(([name]) => code.includes(`'./${name}.js'`));
   const files = new Map([['', code], ...imported]);
   for (const [from, to] of edits) {
