@@ -4,11 +4,12 @@ import path from 'node:path';
 import { expect } from 'chai';
 import { mock } from '../support/mock.js';
 import { root } from '../support/docs/pages.js';
-import { runExample } from '../support/docs/run-example.js';
+import { runEditedExample, type Edit } from '../support/docs/run-guide-example.js';
 import {
   cleanUp,
   DAY_MS,
   LambdaFixture,
+  MINUTE_MS,
   toSqsEvent,
   type Handler,
 } from '../support/docs/lambda-fixture.js';
@@ -19,11 +20,9 @@ const SOURCE = 'spec/examples/lambda-orders/src/order-handler.ts';
 const ORDER = { orderId: 'o-1', customerId: 'ann', amountCents: 2000 };
 
 /** Deploys the example with a provider that forgets its keys after a day. */
-async function deploy(ttl: number) {
+async function deploy(...edits: Edit[]) {
   const source = readFileSync(path.join(root, SOURCE), 'utf8');
-  const { exports } = await runExample(source.replace('ttl: 3600', `ttl: ${ttl}`), {
-    load: require,
-  });
+  const example = await runEditedExample<{ OrderHandler: OrderHandler }>(source, { edits });
   const charges: { key: string; atMs: number }[] = [];
   const save = mock.fn();
   const lambda = new LambdaFixture(30_000, { applyWrites: save });
@@ -34,7 +33,7 @@ async function deploy(ttl: number) {
       if (!isKnown) charges.push({ key, atMs: nowMs });
       return { id: `ch-${charges.length}` };
     }
-    const orders = new (exports as { OrderHandler: OrderHandler }).OrderHandler({ charge }, 'o');
+    const orders = new example.OrderHandler({ charge }, 'o');
     return lambda.invokeAt(nowMs, orders[method].bind(orders), event);
   }
   return { charges, save, invokeAt };
@@ -44,20 +43,25 @@ describe('lambda-orders/README.md', () => {
   beforeEach(() => mock.method(console, 'error', () => undefined));
   afterEach(cleanUp);
 
-  it('set `ttl` to cover the latest duplicate', async () => {
-    async function countCharges(ttl: number): Promise<number> {
-      const { charges, invokeAt } = await deploy(ttl);
-      for (const nowMs of [0, 3 * DAY_MS]) await invokeAt(nowMs, 'place', ORDER);
-      return charges.length;
+  describe('a duplicate after two hours, and another after 13 days', () => {
+    async function sendDuplicates(...edits: Edit[]) {
+      const { charges, save, invokeAt } = await deploy(...edits);
+      for (const nowMs of [0, 120 * MINUTE_MS, 13 * DAY_MS]) await invokeAt(nowMs, 'place', ORDER);
+      return { runs: save.mock.callCount(), charges: charges.length };
     }
 
-    expect(await countCharges(4 * 86_400)).to.equal(1);
-    expect(await countCharges(3600)).to.equal(2);
+    it('are replayed', async () => {
+      expect(await sendDuplicates()).to.deep.equal({ runs: 1, charges: 1 });
+    });
+
+    it('run again with the default `ttl`', async () => {
+      expect(await sendDuplicates([/, ttl: [^}]+/, ''])).to.deep.equal({ runs: 3, charges: 2 });
+    });
   });
 
   it('redrive before the provider forgets its keys, whatever the `ttl`', async () => {
     async function countCharges(redriveMs: number): Promise<number> {
-      const { charges, save, invokeAt } = await deploy(14 * 86_400);
+      const { charges, save, invokeAt } = await deploy();
       save.mock.mockImplementationOnce(() => {
         throw new Error('The orders table is missing');
       });
@@ -73,7 +77,7 @@ describe('lambda-orders/README.md', () => {
 
   it('take order IDs from your own system', async () => {
     async function countCharges(orderId: string): Promise<number> {
-      const { charges, invokeAt } = await deploy(3600);
+      const { charges, invokeAt } = await deploy();
       await invokeAt(0, 'place', ORDER);
       await invokeAt(0, 'place', { ...ORDER, customerId: 'bob', orderId });
       return charges.length;

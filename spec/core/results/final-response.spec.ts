@@ -7,7 +7,10 @@ import {
   MemoryStore,
   type CallOptions,
 } from '../../../lib/index.js';
+import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { captureWarnings } from '../../support/capture-warnings.js';
+import { runDocstringExample } from '../../support/docs/run-docstring-example.js';
+import type { Edit } from '../../support/docs/run-guide-example.js';
 
 describe('isFinalResponse', () => {
   it('is false for retryable HTTP responses, failed batches and MCP tool errors', () => {
@@ -116,5 +119,31 @@ describe('a result with status code 500', () => {
     expect(await sendAndRetry({ key: byHeader }, lambdaEvent).finally(restore)).to.include({
       runs: 2,
     });
+  });
+});
+
+describe("isFinalResponse's example, with a declined card, an outage and a good card", () => {
+  type Handler = (event: object) => Promise<{ statusCode: number }>;
+
+  /** Sends one order four times. A second run of the good card would return 200. */
+  async function listStatuses(...edits: Edit[]): Promise<number[]> {
+    const outcomes = [402, 503, 201, 200];
+    const { handler } = await runDocstringExample<{ handler: Handler }>('final-response.ts', {
+      edits: [[/\.\/docstring-scope\.js/g, 'orders'], ...edits],
+      load: () => ({ handleOrder: async () => ({ statusCode: outcomes.shift() }) }),
+    });
+    return withIdempotencyOverrides({ store: new MemoryStore() }, async () => {
+      const statuses = [];
+      while (statuses.length < 4) statuses.push((await handler({ orderId: 'o-1' })).statusCode);
+      return statuses;
+    });
+  }
+
+  it('stores only the payment', async () => {
+    expect(await listStatuses()).to.deep.equal([402, 503, 201, 201]);
+  });
+
+  it('declines the good card without the check for 402', async () => {
+    expect(await listStatuses([/ && .* 402/, ''])).to.deep.equal([402, 402, 402, 402]);
   });
 });

@@ -1,6 +1,9 @@
 import { expect } from 'chai';
 import { jsonBody, type JsonBodyEvent } from '../../../lib/integrations/http/index.js';
-import { IdempotencyKeyError } from '../../../lib/index.js';
+import { IdempotencyKeyError, Idempotent, type KeyFunction } from '../../../lib/index.js';
+import { DAY_MS, LambdaFixture, MINUTE_MS } from '../../support/docs/lambda-fixture.js';
+import { runDocstringExample } from '../../support/docs/run-docstring-example.js';
+import type { Edit } from '../../support/docs/run-guide-example.js';
 import type { Order } from '../../support/order.js';
 import { sampleEvents } from '../../support/sample-events.js';
 import { getEventRecordId } from '../../support/record-id.js';
@@ -58,5 +61,33 @@ describe('jsonBody', () => {
 
   it('requires a function', () => {
     expect(() => jsonBody('orderId' as never)).to.throw(TypeError);
+  });
+});
+
+describe("jsonBody's example, with a duplicate after two hours and another after 13 days", () => {
+  async function countRuns(...edits: Edit[]): Promise<number> {
+    const { options } = await runDocstringExample<{
+      options: { key: KeyFunction<unknown, [JsonBodyEvent]> };
+    }>('json-body.ts', { edits });
+    let runs = 0;
+    class Orders {
+      @Idempotent(options)
+      async place(_record: JsonBodyEvent) {
+        return ++runs;
+      }
+    }
+    const lambda = new LambdaFixture();
+    for (const nowMs of [0, 120 * MINUTE_MS, 13 * DAY_MS]) {
+      await lambda.invokeAt(nowMs, (record) => new Orders().place(record), { body: '{"id":"1"}' });
+    }
+    return runs;
+  }
+
+  it('replays both', async () => {
+    expect(await countRuns()).to.equal(1);
+  });
+
+  it('runs both with the default `ttl`', async () => {
+    expect(await countRuns([/, ttl: [^}]+/, ''])).to.equal(3);
   });
 });
