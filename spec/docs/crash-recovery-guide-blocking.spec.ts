@@ -4,13 +4,9 @@ import { IdempotencyInProgressError, MemoryStore } from '../../lib/index.js';
 import { checkRetries, manualClock, withIdempotencyOverrides } from '../../lib/testing/index.js';
 import { processState } from '../internals.js';
 import { mock } from '../support/mock.js';
-import { namedExamples } from '../support/docs/examples.js';
-import { CardDeclined, payments, type Order } from '../support/docs/sample-app/orders.js';
-import { runExample } from '../support/docs/run-example.js';
-
-interface Checkout {
-  pay(order: Order): Promise<string>;
-}
+import { WITH_DEFAULT_TTL } from '../support/docs/charging-recipe.js';
+import { loadCheckout, type Checkout } from '../support/docs/load-checkout.js';
+import { CardDeclined, payments } from '../support/docs/sample-app/orders.js';
 
 const ORDER = { id: 'o-1', amount: 500 };
 const BLOCKED = { message: 'Check whether Checkout.pay#o-1 was charged' };
@@ -43,8 +39,7 @@ describe('crash-recovery.md: blocking retries', () => {
   }
 
   beforeEach(async () => {
-    const { exports } = await runExample(namedExamples.get('block-retries')!, { load: require });
-    checkout = new (exports as { Checkout: new () => Checkout }).Checkout();
+    checkout = new (await loadCheckout('block-retries'))();
     store = new MemoryStore();
     charges = 0;
   });
@@ -70,7 +65,8 @@ describe('crash-recovery.md: blocking retries', () => {
     });
   }
 
-  it('blocks the key for 14 days after the last retry', async () => {
+  it('blocks the key for 14 days after the last retry, even with the default `ttl`', async () => {
+    checkout = new (await loadCheckout('block-retries', WITH_DEFAULT_TTL))();
     await timeOut();
 
     await rejects(payAt(13 * DAY_MS), BLOCKED);

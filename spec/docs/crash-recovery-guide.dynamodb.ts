@@ -11,13 +11,14 @@ import { startDynamoDBLocal } from '../support/engines/dynamodb-local.js';
 import { createLocalClient, type Engine } from '../support/engines/engine.js';
 import { mock } from '../support/mock.js';
 import { provider as lookups, type ChargeRequest } from '../support/docs/sample-app/provider.js';
+import { WITH_DEFAULT_TTL } from '../support/docs/charging-recipe.js';
 import { FakeProvider } from '../support/docs/fake-provider.js';
 import { loadCheckout } from '../support/docs/load-checkout.js';
 import { settle } from '../support/docs/receipts.js';
 import type { Edit } from '../support/docs/run-guide-example.js';
 
 const AFTER_LEASE_MS = 20_000;
-const AFTER_TTL_MS = 2 * 3600_000;
+const AFTER_TTL_MS = 15 * 24 * 3600_000; // Some providers remember a key for over a month.
 const TABLES = ['idempotency', 'orders', 'charges']; // Each has the key `id`.
 const REFUSED = '500 ERR_IDEMPOTENCY_COMMIT';
 
@@ -30,7 +31,7 @@ const UNIQUE_CHARGE: Edit = [
 const UNIQUE_ORDER: Edit = ['Item: item', "$&, ConditionExpression: 'attribute_not_exists(id)'"];
 /** Adds a `recover` that makes the same writes as the method. */
 const RECOVER: Edit = [
-  /(export class.*order\.id)( \}\).*)(const item.*\]\);)/s,
+  /(export class.*?)( \}\).*)(const item.*\]\);)/s,
   `import { provider } from './provider.js';
   $1, async recover(order) {
     const { commitWith } = currentExecution();
@@ -93,6 +94,24 @@ describe('crash-recovery.md, on DynamoDB Local', () => {
       expect(await send()).to.equal('ch_2');
       await expectTotals(2, ['ch_1', 'ch_2']);
     });
+
+    for (const [title, edits, receipts] of [
+      ['places no second order after 25 hours, which is within the `ttl`', [], ['ch_1']],
+      [
+        'charges for that second order with the default `ttl`',
+        [WITH_DEFAULT_TTL],
+        ['ch_1', 'ch_2'],
+      ],
+    ] as const) {
+      it(title, async () => {
+        const send = await deploy(UNIQUE_CHARGE, ...edits);
+        await send();
+        provider.forgetKeys();
+
+        expect(await send(25 * 3600_000)).to.equal(receipts.at(-1));
+        await expectTotals(receipts.length, [...receipts]);
+      });
+    }
 
     it('still serves a retry after a timeout, a duplicate and another customer', async () => {
       const send = await deploy(UNIQUE_CHARGE);

@@ -7,19 +7,22 @@ import { dropRequest } from '../support/intercepted-store.js';
 import { mock } from '../support/mock.js';
 import { provider } from '../support/docs/sample-app/provider.js';
 import { savedOrders } from '../support/docs/sample-app/saved-orders.js';
+import { describeLateDuplicate, WITH_DEFAULT_TTL } from '../support/docs/charging-recipe.js';
 import { EMPTY_CARD, FakeProvider } from '../support/docs/fake-provider.js';
 import { loadCheckout, type Checkout } from '../support/docs/load-checkout.js';
+import type { Order } from '../support/docs/sample-app/orders.js';
 import type { Edit } from '../support/docs/run-guide-example.js';
 
 const ORDER = { id: 'o-1', amount: 500 };
 const AFTER_LEASE_MS = 20_000;
-const DAY_MS = 24 * 3600_000;
+const HOUR_MS = 3600_000;
+const DAY_MS = 24 * HOUR_MS;
 
 /** An example from the guide, with an empty store and provider. */
 class Shop {
   readonly provider = new FakeProvider().install();
   readonly clock = manualClock();
-  private readonly save = mock.fn();
+  readonly save = mock.fn();
   private readonly store = new MemoryStore({
     applyWrites: this.save,
     transaction: { query: this.save },
@@ -73,8 +76,73 @@ async function countAfterTimeout(example: string, ...edits: Edit[]) {
   return (await (await Shop.open(example, ...edits)).timeOutAndRetry()).totals;
 }
 
+type SendOrder = (checkout: Checkout, order: Order) => Promise<string>;
+
+const SEND_ORDER = {
+  'charge-and-put': (checkout, order) => checkout.place(order),
+  'charge-and-insert': (checkout, order) => checkout.place(order),
+  'another-card': (checkout, { id }) => checkout.pay(id, 'first'),
+  'block-retries': (checkout, order) => checkout.pay(order),
+} satisfies Record<string, SendOrder>;
+
 describe('crash-recovery.md', () => {
   afterEach(() => mock.restoreAll());
+
+  for (const [example, delayHours] of [
+    ['charge-and-put', 25],
+    ['another-card', 25],
+    ['block-retries', 2],
+  ] as const) {
+    describe(`${example}.ts`, () => {
+      describeLateDuplicate(async (...edits) => {
+        savedOrders.clear();
+        const checkout = new (await loadCheckout(example, ...edits))();
+        return (order) => SEND_ORDER[example](checkout, order);
+      }, delayHours);
+    });
+  }
+
+  describe('charge-and-insert.ts', () => {
+    async function retryFailedInsert(delayMs: number, ...edits: Edit[]) {
+      const shop = await Shop.open('charge-and-insert', ...edits);
+      shop.save.mock.mockImplementationOnce(() => Promise.reject(new Error('deadlock')) as never);
+      expect(await shop.place()).to.equal('deadlock');
+      shop.save.mock.resetCalls();
+      await shop.clock.advance(delayMs);
+      await shop.place();
+      return shop.totals;
+    }
+
+    async function duplicateSuccess(...edits: Edit[]) {
+      const shop = await Shop.open('charge-and-insert', ...edits);
+      await shop.place();
+      await shop.clock.advance(14 * DAY_MS - HOUR_MS);
+      await shop.place();
+      return shop.totals;
+    }
+
+    for (const hours of [2, 14 * 24 - 1]) {
+      it(`charges and saves once if the insert fails, and is retried after ${hours} hours`, async () => {
+        expect(await retryFailedInsert(hours * HOUR_MS)).to.eql({ charges: 1, orders: 1 });
+      });
+    }
+
+    it('charges that retry again with the default `ttl`', async () => {
+      const totals = await retryFailedInsert(2 * HOUR_MS, WITH_DEFAULT_TTL);
+
+      expect(totals).to.eql({ charges: 2, orders: 1 });
+    });
+
+    it('saves one order if a duplicate of a success comes within 14 days', async () => {
+      expect(await duplicateSuccess()).to.eql({ charges: 1, orders: 1 });
+    });
+
+    it('saves that order twice if `place` has the default `ttl`', async () => {
+      const totals = await duplicateSuccess([/ttl: .*(?=\s+transaction: true)/, '']);
+
+      expect(totals).to.eql({ charges: 1, orders: 2 });
+    });
+  });
 
   describe('charge and save', () => {
     for (const [example, protection] of [
@@ -94,7 +162,7 @@ describe('crash-recovery.md', () => {
 
     it('charges once with a downstream key in a transactional method', async () => {
       const inTransaction: Edit[] = [
-        ['order.id })', 'order.id, transaction: true })'],
+        ['@Idempotent({', '$& transaction: true,'],
         ['class Checkout {', '$& constructor(private store: any) {}'],
         ['const receipt', 'const tx = this.store.transaction(); $&'],
         [/commitWith\(.*/, 'await tx.query(item);'],
@@ -147,8 +215,8 @@ describe('crash-recovery.md', () => {
     });
 
     it('add `recover` and a long `ttl` if the provider forgets keys', async () => {
-      async function redriveTwice(...options: string[]): Promise<number> {
-        const shop = await Shop.open('charge-and-put', ...options.map((text) => withLookup(text)));
+      async function redriveTwice(...edits: Edit[]): Promise<number> {
+        const shop = await Shop.open('charge-and-put', ...edits);
         shop.provider.loseNextResponse();
         for (let attempt = 0; attempt < 3; attempt++) {
           await shop.place();
@@ -158,9 +226,10 @@ describe('crash-recovery.md', () => {
         return shop.totals.charges;
       }
 
-      expect(await redriveTwice('ttl: 14 * 86400')).to.equal(1);
-      expect(await redriveTwice('ttl: 3600')).to.equal(2);
-      expect(await redriveTwice()).to.equal(3);
+      expect(await redriveTwice(withLookup())).to.equal(1);
+      expect(await redriveTwice(withLookup(), WITH_DEFAULT_TTL), 'only `recover`').to.equal(2);
+      expect(await redriveTwice(), 'only the `ttl`').to.equal(2);
+      expect(await redriveTwice(WITH_DEFAULT_TTL), 'neither').to.equal(3);
     });
   });
 
@@ -310,8 +379,7 @@ describe('crash-recovery.md', () => {
     });
 
     it('call `commitWith` in `recover` too', async () => {
-      const count = (isSaved: boolean) =>
-        countAfterTimeout('charge-and-put', withLookup('ttl: 3600', isSaved));
+      const count = (isSaved: boolean) => countAfterTimeout('charge-and-put', withLookup(isSaved));
 
       expect(await count(true)).to.deep.equal({ charges: 1, orders: 1 });
       expect(await count(false)).to.deep.equal({ charges: 1, orders: 0 });
@@ -411,6 +479,30 @@ describe('crash-recovery.md', () => {
     expect(await deliverTwice(false)).to.deep.equal({ paid: 0, shipped: 1 });
   });
 
+  for (const [example, send] of Object.entries(SEND_ORDER)) {
+    describe(`if an order of ${example}.ts is refunded, and is paid again two days later`, () => {
+      /** The refund happens at the provider, so the recipe's record does not change. */
+      async function payAgain(id: string) {
+        const shop = await Shop.open(example);
+        const refunded = await shop.send(() => send(shop.checkout, ORDER));
+        await shop.clock.advance(2 * DAY_MS);
+        shop.provider.forgetKeys();
+        const pay = () => shop.send(() => send(shop.checkout, { ...ORDER, id }));
+        const receipts = [await pay(), await pay()];
+        const paid = shop.provider.charges.filter((charge) => charge.id !== refunded).length;
+        return { receipts, paid };
+      }
+
+      it('charges it once under a new ID', async () => {
+        expect(await payAgain('o-2')).to.eql({ receipts: ['ch_2', 'ch_2'], paid: 1 });
+      });
+
+      it('control: replays the refunded charge under the old ID', async () => {
+        expect(await payAgain(ORDER.id)).to.eql({ receipts: ['ch_1', 'ch_1'], paid: 0 });
+      });
+    });
+  }
+
   it('give the refund its own downstream key', async () => {
     async function refundAfterTimeout(hasKey: boolean): Promise<number> {
       const refunds = new FakeProvider();
@@ -460,12 +552,12 @@ describe('crash-recovery.md', () => {
   });
 });
 
-/** Adds a `recover` and another option to charge-and-put.ts. */
-function withLookup(option: string, isSaved = true): Edit {
+/** Adds a `recover` to charge-and-put.ts. */
+function withLookup(isSaved = true): Edit {
   return [
     /export class Checkout \{\s+@Idempotent\(\{/,
     `import { provider } from './provider.js';
-    $& ${option}, async recover(order) {
+    $& async recover(order) {
       const { commitWith } = currentExecution();
       const charge = await provider.findCharge({ reference: order.id });
       if (charge && ${isSaved}) commitWith([{ Put: { TableName: 'orders', Item: {} } }]);

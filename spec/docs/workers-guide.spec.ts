@@ -10,7 +10,7 @@ import { expectRejection } from '../support/expect-rejection.js';
 import { InterceptedStore } from '../support/intercepted-store.js';
 import { mock } from '../support/mock.js';
 import { toRequest } from '../support/records.js';
-import { describeProviderTimeout } from '../support/docs/charging-recipe.js';
+import { describeProviderTimeout, WITH_DEFAULT_TTL } from '../support/docs/charging-recipe.js';
 import { namedExamples } from '../support/docs/examples.js';
 import { EMPTY_CARD, FakeProvider } from '../support/docs/fake-provider.js';
 import { loadCheckout } from '../support/docs/load-checkout.js';
@@ -23,6 +23,10 @@ interface Billing {
 }
 
 const ORDER = { id: 'o-1', amount: 5 };
+
+const OPTIONS = /@Idempotent\(\{(.*?)\}\)/s.exec(namedExamples.get('billing')!)![1]!;
+/** Gives another-card.ts the options of billing.ts, except for the key. */
+const KEEP_OPTIONS: Edit = [/ttl: [\d_ *]+/, OPTIONS.replace(/key: .*/, '')];
 
 describe('workers.md: the billing service', () => {
   let store: MemoryStore;
@@ -83,8 +87,6 @@ describe('workers.md: the billing service', () => {
   });
 
   describe('if a declined order is paid again, and a duplicate follows two days later', () => {
-    const options = /@Idempotent\(\{(.*?)\}\)/s.exec(namedExamples.get('billing')!)![1]!;
-    const keepOptions: Edit = ['@Idempotent({', `$&${options.replace(/key: .*/, '')}`];
     let provider: FakeProvider;
 
     beforeEach(() => {
@@ -103,11 +105,15 @@ describe('workers.md: the billing service', () => {
     }
 
     it('charges once with "Paying with another card" and the same options', async () => {
-      expect(await listChargedCards(keepOptions)).to.deep.equal(['second']);
+      expect(await listChargedCards(KEEP_OPTIONS)).to.deep.equal(['second']);
     });
 
-    it('charges twice without those options', async () => {
-      expect(await listChargedCards()).to.deep.equal(['second', 'second']);
+    it("charges once with that recipe's own options", async () => {
+      expect(await listChargedCards()).to.deep.equal(['second']);
+    });
+
+    it('charges twice with the default `ttl`', async () => {
+      expect(await listChargedCards(WITH_DEFAULT_TTL)).to.deep.equal(['second', 'second']);
     });
 
     it('is refused by the provider without that recipe', async () => {
@@ -117,6 +123,38 @@ describe('workers.md: the billing service', () => {
 
       expect(error.message).to.equal('refused');
     });
+  });
+
+  describe('if a paid order returns after the switch to "Paying with another card"', () => {
+    async function countCharges(...edits: Edit[]): Promise<number> {
+      savedOrders.clear();
+      await (await load()).charge(ORDER);
+      const checkout = new (await loadCheckout('another-card', ...edits))();
+      // The new process has its own store object for the same records.
+      const own = { store: new InterceptedStore(store) };
+      await withIdempotencyOverrides(own, () => checkout.pay(ORDER.id, 'first'));
+      return charges;
+    }
+
+    it('charges once with the same options', async () => {
+      expect(await countCharges(KEEP_OPTIONS)).to.equal(1);
+    });
+
+    it("charges twice with that recipe's own options, which have no namespace", async () => {
+      expect(await countCharges()).to.equal(2);
+    });
+  });
+
+  it('charges twice if the provider has forgotten the key of a charge that timed out', async () => {
+    const provider = new FakeProvider().install();
+    const billing = await load();
+    provider.loseNextResponse();
+    await expectRejection(billing.charge(ORDER));
+    await clock.advance(25 * 3600 * 1000);
+    provider.forgetKeys();
+    await billing.charge(ORDER);
+
+    expect(provider.charges).to.have.length(2);
   });
 
   describe('if the producer sends the order again after 13 days', () => {

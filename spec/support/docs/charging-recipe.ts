@@ -15,6 +15,9 @@ export const WITHOUT_DOWNSTREAM_KEY: Edit = [
   '$1',
 ];
 
+export const WITH_DEFAULT_TTL: Edit = [/ttl: [\d_ *]+,?/g, ''];
+
+const HOUR_MS = 3_600_000;
 const FIRST = { id: 'o-1', amount: 5 };
 const SECOND = { id: 'o-2', amount: 5 };
 
@@ -25,7 +28,8 @@ function useFixture() {
   beforeEach(() => {
     fixture.provider = new FakeProvider().install();
     fixture.clock = manualClock();
-    restore = overrideIdempotency({ store: new MemoryStore(), clock: fixture.clock });
+    const store = new MemoryStore({ applyWrites: () => undefined });
+    restore = overrideIdempotency({ store, clock: fixture.clock });
   });
   afterEach(() => {
     restore();
@@ -59,6 +63,34 @@ export function describeProviderTimeout(start: StartRecipe): void {
   });
 }
 
+/** For recipes whose key is an order ID, which must keep their results for 14 days. */
+export function describeLateDuplicate(start: StartRecipe, delayHours: number): void {
+  describe('if a duplicate of a success comes late, and the provider forgets keys after a day', () => {
+    const fixture = useFixture();
+
+    async function listCharges(hours: number, ...edits: Edit[]): Promise<string[]> {
+      const { provider, clock } = fixture;
+      const send = await start(...edits);
+      await send(FIRST);
+      await clock.advance(hours * HOUR_MS);
+      if (hours >= 24) provider.forgetKeys();
+      await send(FIRST);
+      await send(SECOND);
+      return provider.charges.map(({ reference }) => reference);
+    }
+
+    for (const hours of [delayHours, 14 * 24 - 1]) {
+      it(`charges each order once after ${hours} hours`, async () => {
+        expect(await listCharges(hours)).to.deep.equal(['o-1', 'o-2']);
+      });
+    }
+
+    it(`charges the first order twice after ${delayHours} hours with the default \`ttl\``, async () => {
+      expect(await listCharges(delayHours, WITH_DEFAULT_TTL)).to.deep.equal(['o-1', 'o-1', 'o-2']);
+    });
+  });
+}
+
 export function describeHourlyResend(start: StartRecipe): void {
   describe('if a client resends its key hourly, and the provider remembers it for a day', () => {
     const fixture = useFixture();
@@ -79,7 +111,7 @@ export function describeHourlyResend(start: StartRecipe): void {
     });
 
     it('places 25 orders for two charges with the default `ttl`', async () => {
-      expect(await resend([/ttl: .*/, ''])).to.deep.equal({ runs: 25, charges: 2 });
+      expect(await resend(WITH_DEFAULT_TTL)).to.deep.equal({ runs: 25, charges: 2 });
     });
   });
 }

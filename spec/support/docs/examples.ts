@@ -19,6 +19,11 @@ export const namedExamples: ReadonlyMap<string, string> = new Map(
   }),
 );
 
+/** Lists the name and code of each named example that `code` imports. */
+export function listImportedExamples(code: string): [name: string, code: string][] {
+  return [...namedExamples].filter(([name]) => code.includes(`'./${name}.js'`));
+}
+
 /** The suites that call `describeBlocks`, in order of preference. */
 const suites = [
   '.',

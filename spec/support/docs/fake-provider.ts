@@ -13,6 +13,8 @@ export class FakeProvider {
   readonly charges: (Charge & ChargeRequest)[] = [];
   /** Counts every request, because a downstream key hides a second run from `charges`. */
   requests = 0;
+  /** The cards that are declined. */
+  readonly emptyCards = new Set<string | undefined>([EMPTY_CARD]);
   private readonly keys = new Map<string, { parameters: string; charge: Charge | undefined }>();
   private failure: { isProcessed: boolean; fail: Failure } | undefined;
 
@@ -63,7 +65,7 @@ export class FakeProvider {
     if (known && known.parameters !== parameters) throw new Error('refused');
     if (known) return known.charge;
     const id = `ch_${this.charges.length + 1}`;
-    const charge = request.card === EMPTY_CARD ? undefined : { ...request, id };
+    const charge = this.emptyCards.has(request.card) ? undefined : { ...request, id };
     if (charge) this.charges.push(charge);
     if (key !== undefined) this.keys.set(key, { parameters, charge });
     return charge;

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
-import { namedExamples } from './examples.js';
+import { listImportedExamples, namedExamples } from './examples.js';
 import { guide } from './pages.js';
 import { runExample, type ExampleEnvironment } from './run-example.js';
+import { listRepeatedProperties } from './syntax.js';
 
 /** Replaces code in an example, usually to take the advice out of it for a control. */
 export type Edit = readonly [from: string | RegExp, to: string];
@@ -26,13 +27,14 @@ export async function runEditedExample<Exports>(
   code: string,
   { edits = [], load = (name) => import(name), ...environment }: EditedExampleOptions = {},
 ): Promise<Exports> {
-  const imported = [...namedExamples].filter(([name]) => code.includes(`'./${name}.js'`));
-  const files = new Map([['', code], ...imported]);
+  const files = new Map([['', code], ...listImportedExamples(code)]);
   for (const [from, to] of edits) {
     const before = [...files.values()];
     for (const [name, source] of files) files.set(name, source.replace(from, to));
     expect([...files.values()], `the edit of ${String(from)}`).not.to.deep.equal(before);
   }
+  // The last of two `ttl` options silently wins, so the spec could pass without its edit.
+  expect([...files.values()].flatMap(listRepeatedProperties), 'repeated properties').to.eql([]);
   // An edit can import a block that the original did not.
   const options = { ...environment, load, files: new Map([...namedExamples, ...files]) };
   return (await runExample(files.get('')!, options)).exports as Exports;
