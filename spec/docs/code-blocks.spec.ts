@@ -1,9 +1,24 @@
 import { rejects } from 'node:assert/strict';
+import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { describeBlocks } from '../support/docs/blocks.js';
-import { examples, findSuite, namedExamples } from '../support/docs/examples.js';
-import { root } from '../support/docs/pages.js';
+import {
+  describeLateDuplicate,
+  describeProviderTimeout,
+  WITH_DEFAULT_TTL,
+} from '../support/docs/charging-recipe.js';
+import {
+  examples,
+  findSuite,
+  listImportedExamples,
+  namedExamples,
+} from '../support/docs/examples.js';
+import type { Checkout } from '../support/docs/load-checkout.js';
+import { guides, readme, root } from '../support/docs/pages.js';
 import { runExample } from '../support/docs/run-example.js';
+import { runEditedExample, type Edit } from '../support/docs/run-guide-example.js';
+import type { Order } from '../support/docs/sample-app/orders.js';
+import { listProtectedMethods } from '../support/docs/syntax.js';
 
 const load = (name: string): unknown => import(name);
 
@@ -21,6 +36,59 @@ describe('the examples in the README and the guides', () => {
 
     expect(untested.map(({ location }) => location)).to.deep.equal([]);
   });
+});
+
+describe('the examples that use `downstreamKey` or `recover`', () => {
+  /** The methods that need no long `ttl`, and why. */
+  const EXCEPTIONS = {
+    'lib/docs/testing.md: pay': 'It is a test of checkRetries, which sends no late retry.',
+  };
+
+  /** Lists the methods without a `ttl` of over a day, in these blocks and in those they import. */
+  function listShortLived(edit = (code: string) => code): string[] {
+    return [readme, ...guides].flatMap((page) =>
+      page.blocks
+        .filter(({ code }) => /\b(downstreamKey|recover)\b/.test(code))
+        .flatMap(({ code }) => [code, ...listImportedExamples(code).map(([, source]) => source)])
+        .flatMap((code) => listProtectedMethods(edit(code)))
+        .filter(({ ttl }) => ttl === undefined || runInNewContext(ttl) <= 86_400)
+        .map(({ name }) => `${page.name}: ${name}`),
+    );
+  }
+
+  it('keep their results for over a day', () => {
+    expect(listShortLived()).to.have.members(Object.keys(EXCEPTIONS));
+  });
+
+  for (const [mistake, replacement] of [
+    ['the default `ttl`', ''],
+    ['a `ttl` of one day', 'ttl: 24 * 3600,'],
+    ['a second, short `ttl`', 'ttl: 14 * 86_400, ttl: 3600,'],
+  ] as const) {
+    it(`control: are reported with ${mistake}`, () => {
+      const reported = listShortLived((code) => code.replace(WITH_DEFAULT_TTL[0], replacement));
+
+      expect(reported).to.include.members([
+        'README.md: pay',
+        'lib/docs/crash-recovery.md: charge', // Has only `recover`, and is its block's second method.
+        'lib/docs/middy.md: payOnce', // Wraps a function that is declared elsewhere.
+      ]);
+      // Express, Fastify, and the block that Hono and Next.js each import.
+      expect(reported.filter((name) => name.includes('web-frameworks'))).to.have.length(4);
+    });
+  }
+});
+
+describe('README.md: the downstream key', () => {
+  async function start(...edits: Edit[]) {
+    const { code } = readme.blocks.find((block) => block.code.includes('downstreamKey'))!;
+    const example = await runEditedExample<{ Checkout: new () => Checkout }>(code, { edits });
+    const checkout = new example.Checkout();
+    return (order: Order) => checkout.pay(order);
+  }
+
+  describeProviderTimeout(start);
+  describeLateDuplicate(start, 25);
 });
 
 /** Runs the example `NAME.spec.ts` against an edited `NAME.ts`. */
