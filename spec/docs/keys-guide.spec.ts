@@ -8,7 +8,13 @@ import {
 } from '../../lib/index.js';
 import { header } from '../../lib/integrations/http/index.js';
 import { InterceptedStore } from '../support/intercepted-store.js';
-import { CHARGED_AGAIN, collectReceipts, ONCE_EACH, settle } from '../support/docs/receipts.js';
+import {
+  CHARGED_AGAIN,
+  collectReceipts,
+  ONCE_EACH,
+  settle,
+  type ChargeOptions,
+} from '../support/docs/receipts.js';
 
 const NEVER_CHARGED = [1, 1, 1];
 const INVALID = 'ERR_IDEMPOTENCY_KEY';
@@ -82,6 +88,36 @@ describe('keys.md: choose a key', () => {
 
     expect(await listChanges((e) => e.id)).to.deep.equal(['paused', 'resumed', 'paused']);
     expect(await listChanges((e) => [e.orderId, e.type])).to.deep.equal(['paused', 'resumed']);
+  });
+
+  describe('that is not a value that `toJSON` masks', () => {
+    const mask = (value: string) => ({ value, toJSON: () => '<redacted>' });
+    const ann = { customerId: 'c-1', account: mask('account of ann') };
+    const bob = { customerId: 'c-2', account: mask('account of bob') };
+    const pay = (options: ChargeOptions<typeof ann>) => collectReceipts([ann, ann, bob], options);
+
+    it('pays each customer once with an ID that is not secret', async () => {
+      expect(await pay({ key: (payout) => payout.customerId })).to.deep.equal(ONCE_EACH);
+    });
+
+    it("control: gives Bob Ann's result if the key has the masked value", async () => {
+      expect(await pay({ key: (payout) => payout.account })).to.deep.equal(NEVER_CHARGED);
+      expect(await pay({ key: (payout) => [payout.account, 'may'] })).to.deep.equal(NEVER_CHARGED);
+    });
+
+    it('control: does so with the default key, if only the masked value differs', async () => {
+      const accounts = [ann.account, ann.account, bob.account].map((account) => ({ account }));
+
+      expect(await collectReceipts(accounts, {})).to.deep.equal(NEVER_CHARGED);
+    });
+
+    it('notices another customer in a fingerprint of the ID, but not of the masked value', async () => {
+      const compare = (field: keyof typeof ann) =>
+        pay({ key: () => 'p-1', fingerprint: (payout) => payout[field] });
+
+      expect(await compare('customerId')).to.eql([1, 1, 'ERR_IDEMPOTENCY_PAYLOAD_MISMATCH']);
+      expect(await compare('account')).to.eql(NEVER_CHARGED);
+    });
   });
 
   itChargesOnce('that is an array instead of a joined string', {
