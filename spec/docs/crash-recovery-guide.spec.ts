@@ -503,6 +503,40 @@ describe('crash-recovery.md', () => {
     });
   }
 
+  it('create a new order to charge again, instead of changing the ID of the cancelled one', async () => {
+    async function payAgain(isNewOrder: boolean) {
+      const shop = await Shop.open('charge-and-put');
+      const cancelled = new Set<string>();
+      let refunds = 0;
+      const refund = makeIdempotent(async (_id: string) => ++refunds, { namespace: 'refund' });
+      const place = (id: string, isInStock = true) =>
+        shop.send(async () => {
+          if (!cancelled.has(id)) {
+            const receipt = await shop.checkout.place({ ...ORDER, id });
+            if (isInStock) return `shipped for ${receipt}`;
+            cancelled.add(id);
+          }
+          await refund(id);
+          throw new Error('cancelled');
+        });
+
+      await place('o-1', false);
+      if (!isNewOrder) cancelled.add('o-2').delete('o-1');
+      return { newId: await place('o-2'), lateRetry: await place('o-1'), refunds };
+    }
+
+    expect(await payAgain(true)).to.eql({
+      newId: 'shipped for ch_2',
+      lateRetry: 'cancelled',
+      refunds: 1,
+    });
+    expect(await payAgain(false), 'control').to.eql({
+      newId: 'cancelled',
+      lateRetry: 'shipped for ch_1',
+      refunds: 2,
+    });
+  });
+
   it('give the refund its own downstream key', async () => {
     async function refundAfterTimeout(hasKey: boolean): Promise<number> {
       const refunds = new FakeProvider();
