@@ -51,7 +51,7 @@ describe('the examples that use `downstreamKey` or `recover`', () => {
         .filter(({ code }) => /\b(downstreamKey|recover)\b/.test(code))
         .flatMap(({ code }) => [code, ...listImportedExamples(code).map(([, source]) => source)])
         .flatMap((code) => listProtectedMethods(edit(code)))
-        .filter(({ ttl }) => ttl === undefined || runInNewContext(ttl) <= 86_400)
+        .filter(({ ttl }) => ttl === undefined || !(runInNewContext(ttl) > 86_400))
         .map(({ name }) => `${page.name}: ${name}`),
     );
   }
@@ -62,6 +62,7 @@ describe('the examples that use `downstreamKey` or `recover`', () => {
 
   for (const [mistake, replacement] of [
     ['the default `ttl`', ''],
+    ['an undefined `ttl`', 'ttl: undefined,'],
     ['a `ttl` of one day', 'ttl: 24 * 3600,'],
     ['a second, short `ttl`', 'ttl: 14 * 86_400, ttl: 3600,'],
   ] as const) {
