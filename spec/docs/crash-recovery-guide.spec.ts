@@ -522,6 +522,8 @@ describe('crash-recovery.md', () => {
 
       await place('o-1', false);
       if (!isNewOrder) cancelled.add('o-2').delete('o-1');
+      shop.provider.loseNextResponse();
+      expect(await place('o-2')).to.equal(isNewOrder ? 'timeout' : 'cancelled');
       return { newId: await place('o-2'), lateRetry: await place('o-1'), refunds };
     }
 
