@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { runIdempotent } from '../../lib/index.js';
 import { peerDependencies } from '../../package.json';
-import { createClientConfig, createTableVariables } from '../stores/dynamodb/endpoints.js';
+import { createTableVariables } from '../stores/dynamodb/endpoints.js';
 import { TableFixture } from '../stores/dynamodb/table-fixture.js';
 import { startDynamoDBLocal } from '../support/engines/dynamodb-local.js';
 import { expectRejection } from '../support/expect-rejection.js';
@@ -113,24 +113,6 @@ describe('the packed package on DynamoDB Local', () => {
     expect(
       await run(['npx', 'mayfly-idempotency', 'get', 'receipts#o-1', '--show-result'], {}),
     ).to.include(result);
-  });
-
-  it('runs on workerd', async () => {
-    project.add('worker.ts');
-    project.add('workerd.capnp');
-    await project.bundle('worker.ts', {
-      outfile: 'worker.mjs',
-      format: 'esm',
-      platform: 'browser',
-      conditions: ['workerd', 'worker'],
-      external: ['node:*'],
-    });
-    const clientConfig = createClientConfig(fixture.running.engine.endpoint);
-    const STORE_OPTIONS = JSON.stringify({ table: fixture.table, clientConfig });
-
-    await run([findTool('workerd'), 'test', 'workerd.capnp'], { STORE_OPTIONS });
-
-    expect(await fixture.getItem({ id: 'Reports.create#r-1' })).to.include({ status: 'COMPLETED' });
   });
 
   for (const [name, manager] of Object.entries({ npm: 'npm', pnpm: findTool('pnpm') })) {

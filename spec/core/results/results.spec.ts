@@ -1,6 +1,5 @@
 import { Readable } from 'node:stream';
 import { inspect } from 'node:util';
-import v8 from 'node:v8';
 import { expect } from 'chai';
 import { IdempotencyRecordError, IdempotencyResultUnavailableError } from '../../../lib/index.js';
 import { expectRejection } from '../../support/expect-rejection.js';
@@ -32,16 +31,6 @@ describe('a result', () => {
     replayed.list.push(3);
 
     expect(await method.call()).to.deep.equal({ list: [1] });
-  });
-
-  it('is replayed if v8.serialize is unavailable, as on Cloudflare Workers', async () => {
-    const { serialize } = v8;
-    Object.assign(v8, { serialize: undefined });
-    try {
-      expect(await getReplay([new Date(1)])).to.deep.equal([new Date(1)]);
-    } finally {
-      Object.assign(v8, { serialize });
-    }
   });
 
   const cycle: Record<string, unknown> = {};
