@@ -3,6 +3,15 @@ import { CardDeclined, payments, type Order } from './sample-app/orders.js';
 import { provider, type Charge, type ChargeRequest } from './sample-app/provider.js';
 
 export const EMPTY_CARD = 'empty';
+/** Its charges stay pending. They count in `charges`, because the customer will pay them. */
+export const PENDING_CARD = 'pending';
+
+/** What the provider returns after {@link FakeProvider.returnDeclines}. */
+export interface Payment {
+  readonly id: string;
+  readonly status: 'succeeded' | 'pending' | 'declined' | 'in-flight';
+  readonly success: boolean;
+}
 
 type Failure = () => Promise<never>;
 
@@ -15,8 +24,10 @@ export class FakeProvider {
   requests = 0;
   /** The cards that are declined. */
   readonly emptyCards = new Set<string | undefined>([EMPTY_CARD]);
+  private readonly attempts: { reference: string; payment: Payment }[] = [];
   private readonly keys = new Map<string, { parameters: string; charge: Charge | undefined }>();
   private failure: { isProcessed: boolean; fail: Failure } | undefined;
+  private isInFlight = false;
 
   /** Serves the examples' `payments` and `provider` until `mock.restoreAll()`. */
   install(): this {
@@ -29,6 +40,42 @@ export class FakeProvider {
     mock.method(provider, 'createCharge', (request: ChargeRequest) => this.charge(request));
     mock.method(provider, 'findCharge', async (query: ChargeRequest) => this.find(query));
     return this;
+  }
+
+  /** Like Adyen's and Braintree's SDKs, returns a {@link Payment} even for a declined card. */
+  returnDeclines(): this {
+    const pay = async (request: ChargeRequest, key?: string): Promise<Payment> => {
+      if (this.isInFlight) {
+        this.isInFlight = false;
+        return { id: 'unknown', status: 'in-flight', success: false };
+      }
+      try {
+        return toPayment(request, await this.charge(request, key));
+      } catch (error) {
+        if (error instanceof CardDeclined) return toPayment(request, undefined);
+        throw error;
+      }
+    };
+    mock.method(
+      payments,
+      'charge',
+      ({ id, ...order }: Order, request?: { idempotencyKey?: string }) =>
+        pay({ ...order, reference: id }, request?.idempotencyKey),
+    );
+    mock.method(provider, 'createCharge', pay);
+    return this;
+  }
+
+  /** Answers the next request as Braintree does while an earlier one with its key is running. */
+  reportNextInFlight(): void {
+    this.isInFlight = true;
+  }
+
+  /** Lists an order's payments, including the declined ones, oldest first. */
+  listPayments(reference: string): Payment[] {
+    return this.attempts
+      .filter((attempt) => attempt.reference === reference)
+      .map(({ payment }) => payment);
   }
 
   loseNextRequest(fail = timeOut): void {
@@ -67,7 +114,13 @@ export class FakeProvider {
     const id = `ch_${this.charges.length + 1}`;
     const charge = this.emptyCards.has(request.card) ? undefined : { ...request, id };
     if (charge) this.charges.push(charge);
+    this.attempts.push({ reference: request.reference, payment: toPayment(request, charge) });
     if (key !== undefined) this.keys.set(key, { parameters, charge });
     return charge;
   }
+}
+
+function toPayment({ card }: ChargeRequest, charge: Charge | undefined): Payment {
+  if (charge === undefined) return { id: 'ch_declined', status: 'declined', success: false };
+  return { id: charge.id, status: card === PENDING_CARD ? 'pending' : 'succeeded', success: true };
 }
