@@ -15,7 +15,7 @@ export class TcpProxy {
   readonly #silenced = new WeakSet<Socket>();
   readonly #server = createServer({ noDelay: true }, (client) => this.#forward(client));
 
-  private constructor(private readonly target: URL) {}
+  private constructor(private target: URL) {}
 
   /** @param targetUrl If it has no port, the proxy uses PostgreSQL's default. */
   static async start(targetUrl: string): Promise<TcpProxy> {
@@ -29,6 +29,11 @@ export class TcpProxy {
     const url = new URL(this.target);
     url.host = `127.0.0.1:${this.port}`;
     return url.href;
+  }
+
+  /** Sends new connections to another server, as a DNS change does. Open ones stay where they are. */
+  redirect(targetUrl: string): void {
+    this.target = new URL(targetUrl);
   }
 
   loseNextResponse(): void {

@@ -92,7 +92,7 @@ function ioredis(version: number): Connect {
     const topology =
       sentinelGroup === undefined
         ? { retryStrategy: () => 20 }
-        : { name: sentinelGroup, sentinels: [address] };
+        : { name: sentinelGroup, sentinels: [address], failoverDetector: version >= 6 };
     const options = { lazyConnect: true, ...topology, ...clientOptions };
     const client = cluster
       ? new Cluster([address], options)

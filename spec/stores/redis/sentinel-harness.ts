@@ -36,4 +36,16 @@ export class SentinelHarness {
     onKilled();
     await waitForReply(this.replica, 'INFO replication', 'role:master');
   }
+
+  /**
+   * Runs `SENTINEL FAILOVER`, and calls `onSwitched` once Sentinel has announced the new primary.
+   * The old one accepts writes until Sentinel demotes it, which is when this resolves.
+   */
+  async failOverAsPlanned(onSwitched: () => void): Promise<void> {
+    await waitForReplication(this.primary);
+    await send(this.sentinel, `SENTINEL FAILOVER ${GROUP}`);
+    await waitForReply(this.sentinel, `SENTINEL MASTER ${GROUP}`, `,port,${this.replica.port},`);
+    onSwitched();
+    await waitForReply(this.primary, 'INFO replication', 'role:slave');
+  }
 }
