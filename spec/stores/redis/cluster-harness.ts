@@ -101,9 +101,12 @@ export async function waitForReply(
   line: string,
   expected: string,
 ): Promise<void> {
+  let reply = '';
   for (let attempt = 0; attempt < 900; attempt++) {
-    if ((await send(node, line)).includes(expected)) return;
+    // Sentinel closes a server's connections when it changes the server's role.
+    reply = await send(node, line).catch(String);
+    if (reply.includes(expected)) return;
     await sleep(100);
   }
-  throw new Error(`${line} never contained ${expected}`);
+  throw new Error(`${line} never contained ${expected}. The last reply was: ${reply}`);
 }
