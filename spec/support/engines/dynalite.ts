@@ -5,8 +5,8 @@ import dynalite from 'dynalite';
 import type { Engine } from './engine.js';
 
 /** Starts dynalite in this process on a free port of the loopback interface. */
-export async function startDynalite(): Promise<Engine> {
-  const server = dynalite({ createTableMs: 0, deleteTableMs: 0, updateTableMs: 0 });
+export async function startDynalite({ deleteTableMs = 0 } = {}): Promise<Engine> {
+  const server = dynalite({ createTableMs: 0, deleteTableMs, updateTableMs: 0 });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
