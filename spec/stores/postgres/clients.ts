@@ -51,7 +51,7 @@ function connectPg(db: Database, max?: number, options = {}): ClientFixture {
   };
 }
 
-async function insertWithDrizzle(tx: any, id: string): Promise<number> {
+export async function insertWithDrizzle(tx: any, id: string): Promise<number> {
   const { pgTable, serial, text } = load('drizzle-orm/pg-core');
   const orders = pgTable('orders', { n: serial(), id: text() });
   return (await tx.insert(orders).values({ id }).returning())[0].n;
