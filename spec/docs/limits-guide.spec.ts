@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { makeIdempotent, MemoryStore } from '../../lib/index.js';
+import { runEditedExample } from '../support/docs/run-guide-example.js';
 
 describe('limits.md: change the key or the store when no retries are pending', () => {
   for (const [what, change] of [
@@ -73,4 +74,73 @@ describe('limits.md: save a copy of an argument, and return the ID', () => {
     expect(await placeEach(orders, true)).to.deep.equal({ saves: 1, ids: [1, 1] });
     expect((await placeEach(orders, false)).ids, 'control').to.deep.equal([1, undefined]);
   });
+});
+
+/** Compiles `classes`, calls their `place` twice for one order, and lists the side effects. */
+async function listEffects(classes: string, experimentalDecorators: boolean): Promise<string[]> {
+  const source = `
+    import { Idempotent, MemoryStore } from 'mayfly-idempotency';
+    const options = { key: (id: string) => id, store: new MemoryStore() };
+    export const effects: string[] = [];
+    ${classes}
+    await place('o-1');
+    await place('o-1');`;
+  const environment = { compilerOptions: { experimentalDecorators } };
+  return (await runEditedExample<{ effects: string[] }>(source, environment)).effects;
+}
+
+describe("limits.md: move an override's side effect to another decorated method", () => {
+  const declareOverride = (decorator: string): string => `
+    class Orders {
+      @Idempotent(options) async place(id: string) { effects.push('charge'); }
+    }
+    class GiftOrders extends Orders {
+      override async place(id: string) {
+        await super.place(id);
+        await this.sendCard(id);
+      }
+      ${decorator} async sendCard(id: string) { effects.push('card'); }
+    }
+    const place = (id: string) => new GiftOrders().place(id);`;
+
+  for (const [dialect, isLegacy] of Object.entries({ standard: false, legacy: true })) {
+    it(`sends one card, with ${dialect} decorators`, async () => {
+      const advised = await listEffects(declareOverride('@Idempotent(options)'), isLegacy);
+      const control = await listEffects(declareOverride(''), isLegacy);
+
+      expect(advised).to.deep.equal(['charge', 'card']);
+      expect(control, 'control').to.deep.equal(['charge', 'card', 'card']);
+    });
+  }
+});
+
+describe('limits.md: create the instance, or bind the method, after the class definition', () => {
+  const declareOrders = (members: string, place: string): string => `
+    class Orders {
+      ${members}
+      @Idempotent(options) async place(id: string) { effects.push('charge'); }
+    }
+    const place = ${place};`;
+  const BINDS_ITSELF = 'constructor() { this.place = this.place.bind(this); }';
+  const INSTANCE = 'static instance = new Orders();';
+  const BOUND = 'Orders.instance.place.bind(Orders.instance)';
+
+  for (const [what, inStaticField, afterClass] of [
+    [
+      'an instance that binds its method',
+      declareOrders(`${BINDS_ITSELF} ${INSTANCE}`, 'Orders.instance.place'),
+      declareOrders(BINDS_ITSELF, 'new Orders().place'),
+    ],
+    [
+      'a bound method',
+      declareOrders(`${INSTANCE} static handler = ${BOUND};`, 'Orders.handler'),
+      declareOrders(INSTANCE, BOUND),
+    ],
+  ] as const) {
+    it(`charges once with ${what}`, async () => {
+      expect(await listEffects(afterClass, true)).to.deep.equal(['charge']);
+      expect(await listEffects(inStaticField, true), 'control').to.deep.equal(['charge', 'charge']);
+      expect(await listEffects(inStaticField, false), 'standard').to.deep.equal(['charge']);
+    });
+  }
 });
