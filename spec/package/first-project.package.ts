@@ -57,6 +57,26 @@ describe('following README.md and the guides in an empty project', () => {
     expect((await expectRejection(runMocha())).message).to.include('1 failing');
   });
 
+  it("runs a test in spec/ under transpile-only, which needs the README's `rootDir`", async () => {
+    const read = (text: string): string => findBlock(readme, text).code;
+    const test = read('// order-service.spec.ts').replace(
+      "'./order-service'",
+      "'../order-service'",
+    );
+    project.write('order-service.ts', read('// order-service.ts'));
+    project.write('spec/order-service.spec.ts', test);
+    function runMocha(tsconfig: string): Promise<string> {
+      project.write('tsconfig.json', tsconfig);
+      return project.run('npx', 'mocha', '-r', 'ts-node/register/transpile-only', 'spec/*.spec.ts');
+    }
+    const tsconfig = read('compilerOptions');
+
+    const control = await runMocha(tsconfig.replace(/"rootDir".*/, '')).catch(String);
+
+    expect(await runMocha(tsconfig).catch(String)).to.include('1 passing');
+    expect(control, 'control').to.include('TS5011');
+  });
+
   it("charges once under @swc/jest, which needs testing.md's .swcrc", async () => {
     const tools = path.join(__dirname, 'tools/node_modules');
     const transform = { '\\.ts$': path.join(tools, '@swc/jest') };
