@@ -108,6 +108,20 @@ describe('in a bundle', () => {
     expect(store().ids).to.deep.equal(['orders#o1']);
   });
 
+  it('keepNames helps only if the code uses a different name, as the error says', async () => {
+    const call = async (name: string, options: BuildOptions): Promise<string> => {
+      const source = handler('ordered').replaceAll('Handler', name);
+      return (await bundle({ ordered: source }, options))()['ordered']!.handle(order);
+    };
+
+    await expectRejection(call('Steps', { minify: true }), TypeError);
+    await call('Steps', { minify: true, keepNames: true });
+    const { message } = await expectRejection(call('Step2', { keepNames: true }), TypeError);
+
+    expect(message).to.match(/"Step2".*a different name.*`keepNames`/);
+    expect(store().ids).to.deep.equal(['Steps.handle#o1']);
+  });
+
   describe('a subclass without methods of its own', () => {
     /** A minifier gives a class a name such as `Ze` only in a large bundle, so this one has it. */
     async function callSubclass(declaration: string, options: BuildOptions): Promise<void> {
