@@ -137,7 +137,7 @@ describe('getting-started.md', () => {
       expect(stderr).to.include('IdempotencyInProgressError');
       return { status, shipped: stdout };
     }
-    const [, advice] = /add `(\.catch.+?)`/.exec(guide('getting-started.md').text)!;
+    const [, advice] = /`(\.catch.+?)`/.exec(guide('getting-started.md').text)!;
 
     expect(emitDuplicate(advice!)).to.deep.equal({ status: 0, shipped: 'o-1\no-2\n' });
     expect(emitDuplicate('')).to.deep.equal({ status: 1, shipped: '' });

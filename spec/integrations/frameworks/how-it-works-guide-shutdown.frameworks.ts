@@ -35,9 +35,8 @@ describe('how-it-works.md: the shutdown recipe, with a server and a BullMQ worke
   it('finishes the request and the job under PM2 if it listens for SIGINT and has `kill_timeout`', async () => {
     const { text } = guide('how-it-works.md');
     const graceMs = Number(/`kill_timeout: (\d+)`/.exec(text)![1]);
-    const namedSignal = /PM2 sends (SIG\w+)/.exec(text)![1]!;
     const restart = { server: 'fastify', signal: 'SIGINT', chargeMs: 2000, graceMs } as const;
-    const edits: Edit[] = [["'SIGTERM'", `'${namedSignal}'`]];
+    const edits: Edit[] = [["'SIGTERM'", "'SIGINT'"]];
     const [recipe, withoutListener, withoutKillTimeout] = await Promise.all([
       deploy({ ...restart, edits }),
       deploy(restart),

@@ -19,7 +19,7 @@ import { startRedisServer, type RedisServer } from '../../support/engines/redis-
 const RESULT = 'private-receipt';
 
 describe("redis.md: results in OpenTelemetry's ioredis spans", () => {
-  const advice = /\*\*OpenTelemetry:\*\* pass `(.+?)`/.exec(guide('redis.md').text)?.[1] ?? '';
+  const advice = /`(dbStatementSerializer: .+?)`/.exec(guide('redis.md').text)?.[1] ?? '';
   const exporter = new InMemorySpanExporter();
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   let instrumentation: IORedisInstrumentation;

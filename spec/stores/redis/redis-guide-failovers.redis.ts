@@ -170,7 +170,7 @@ describe('redis.md: planned failovers', () => {
 
   describe('if an operator runs SENTINEL FAILOVER', () => {
     const sentinel = new SentinelHarness();
-    const advice = /With ioredis, [^`\n]*`(.+?)`/.exec(guide('redis.md').text)?.[1] ?? '';
+    const advice = /`(failoverDetector: .+?)`/.exec(guide('redis.md').text)?.[1] ?? '';
 
     /** Points the setup's client to the Sentinel, and adds `option` to its options. */
     const fromSetup = (option: string) => () => {
