@@ -1,7 +1,7 @@
 import { DeleteTableCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { expect } from 'chai';
-import { createIdempotencyTable } from '../../../lib/stores/dynamodb/index.js';
 import { makeIdempotent } from '../../../lib/index.js';
+import { createIdempotencyTable } from '../../../lib/stores/dynamodb/index.js';
 import { startDynalite } from '../../support/engines/dynalite.js';
 import { TableFixture } from './table-fixture.js';
 
@@ -18,6 +18,7 @@ describe('createIdempotencyTable on dynalite, right after DeleteTable', function
       const countItems = async () =>
         (await client.send(new ScanCommand({ TableName: table }))).Count;
       const store = fixture.createStore();
+      await create();
       await makeIdempotent(async () => 'paid', { namespace: 'pay', key: () => 'o-1', store })();
       await create();
       expect(await countItems(), 'control: an existing table is kept').to.equal(1);

@@ -43,16 +43,11 @@ describe('postgresql.md: connections that are lost at BEGIN', () => {
     const options = { load, edits: [useProxy(), ...edits] };
     const example = await runGuideExample<{ db: any }>('postgresql.md', MARKER, options);
     const pool = example.db.$client;
-    const inUse = new Set<any>();
-    pool.on('acquire', (connection: unknown) => inUse.add(connection));
-    pool.on('release', (_error: unknown, connection: unknown) => inUse.delete(connection));
-    async function close(): Promise<void> {
-      // `end` would wait forever for a leaked connection.
-      for (const connection of inUse) connection.release(true);
-      await pool.end();
-    }
+    const countInUse = (): number => pool.totalCount - pool.idleCount;
+    // Not awaited, because `end` waits forever for a leaked connection.
+    const close = async () => void pool.end();
     client = { options: { client: example.db }, insert: insertWithDrizzle, close };
-    return { pool, inUse, place: createPlaceOnClient() };
+    return { pool, countInUse, place: createPlaceOnClient() };
   }
 
   function createPlaceOnClient(): Place {
@@ -93,19 +88,19 @@ describe('postgresql.md: connections that are lost at BEGIN', () => {
 
   describe('Drizzle on pg', () => {
     it("saves each order once with the guide's pool", async () => {
-      const { place, inUse } = await connectDrizzle();
+      const { place, countInUse } = await connectDrizzle();
 
       await expectRecovery(place);
 
-      expect(inUse.size, 'connections in use').to.equal(0);
+      expect(countInUse(), 'connections in use').to.equal(0);
     });
 
     it('control: the pool runs out with the listener alone', async () => {
-      const { place, inUse } = await connectDrizzle([/try \{.*undefined;/s, '']);
+      const { place, countInUse } = await connectDrizzle([/try \{.*undefined;/s, '']);
 
       await loseConnections(place, POOL_SIZE);
 
-      expect(inUse.size, 'connections in use').to.equal(POOL_SIZE);
+      expect(countInUse(), 'connections in use').to.equal(POOL_SIZE);
       await expectRejection(place('o-1'), IdempotencyStoreError);
       expect(await db.count('o-1')).to.deep.equal(NOTHING);
     });
