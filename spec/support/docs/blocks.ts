@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { expect } from 'chai';
 import type ts from 'typescript';
+import { expectWarning } from '../capture-warnings.js';
 import { createProgram, getCompileErrors } from './compile.js';
 import { docstringExamples } from './docstrings.js';
 import { examples, findSuite, SAMPLE_APP_FOLDER, listPackages, namedExamples } from './examples.js';
@@ -48,7 +49,11 @@ export function describeBlocks(suite: Suite): void {
     it(`compiles and runs ${block.location}`, async function () {
       this.timeout(60_000);
       expect(getCompileErrors(program, getPath(index))).to.deep.equal([]);
-      const { printed } = await runExample(block.code, suite);
+      const run = () => runExample(block.code, suite);
+      const simulatesOutage = block.code.includes('store.complete =');
+      const { printed } = await (simulatesOutage
+        ? expectWarning('MAYFLY_COMPLETION_FAILED', run)
+        : run());
       expect(printed).to.equal(getExpectedOutput(block));
     });
   }
