@@ -3,8 +3,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { getExpectedTable, getPolicyStatement } from '../infrastructure/expected.js';
 import type { Project } from '../package/project.js';
+import { freePort } from '../support/engines/free-port.js';
 import { startPostgresServer } from '../support/engines/postgres-server.js';
-import { freePort } from '../support/engines/redis-server.js';
+import { waitForStartup } from '../support/engines/startup.js';
 import { installExample } from './install-example.js';
 import { readBlocks } from './readme.js';
 import { bundleFunction, template } from './sam-template.js';
@@ -60,7 +61,7 @@ describe('the nestjs-payments example', () => {
     const shell = spawn('sh', ['-ec', commands.replace(/.+\n$/, 'exec $&')], {
       cwd: project.folder,
       env: { ...process.env, NODE_OPTIONS: '', ...variables },
-      stdio: ['ignore', 'pipe', 'inherit'],
+      stdio: ['ignore', 'pipe', 'pipe'],
     });
     const closed = once(shell, 'close');
     let output = '';
@@ -70,13 +71,9 @@ describe('the nestjs-payments example', () => {
       return output;
     };
     cleanups.push(close);
-    await new Promise<void>((resolve, reject) => {
-      shell.once('close', () => reject(new Error(`The server did not start: ${output}`)));
-      shell.stdout.setEncoding('utf8').on('data', (text: string) => {
-        output += text;
-        if (output.includes('Listening on')) resolve();
-      });
-    });
+    shell.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
+    shell.stderr.pipe(process.stderr);
+    await waitForStartup('The server', shell, /Listening on/);
     return { close };
   }
 

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../support/engines/redis-server.js';
+import { freePort } from '../../support/engines/free-port.js';
+import { waitForStartup } from '../../support/engines/startup.js';
 
 /** Debian installs PgBouncer outside an ordinary user's PATH. */
 const env = { PATH: `${process.env['PATH']}:/usr/sbin` };
@@ -41,14 +42,7 @@ ${disablePreparedStatements()}
   const child = spawn('pgbouncer', [...user, configPath], { env });
   const kill = () => child.kill('SIGKILL');
   process.once('exit', kill);
-  await new Promise<void>((resolve, reject) => {
-    let log = '';
-    child.on('error', reject).on('exit', () => reject(new Error(`PgBouncer exited: ${log}`)));
-    child.stderr.on('data', (chunk) => {
-      log += String(chunk);
-      if (log.includes('process up')) resolve();
-    });
-  });
+  await waitForStartup('PgBouncer', child, /process up/);
   return {
     url: `postgres://postgres@127.0.0.1:${port}/postgres`,
     async stop() {

@@ -1,9 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  freePort,
-  startRedisServer,
-  type RedisServer,
-} from '../../support/engines/redis-server.js';
+import { freePort } from '../../support/engines/free-port.js';
+import { startRedisServer, type RedisServer } from '../../support/engines/redis-server.js';
 import { clients } from './clients.js';
 
 const SLOT_RANGES = [

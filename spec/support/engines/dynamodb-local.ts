@@ -1,13 +1,12 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Engine } from './engine.js';
-import { freePort } from './redis-server.js';
+import { freePort } from './free-port.js';
+import { waitForStartup } from './startup.js';
 
 const FETCH_SCRIPT = join(__dirname, 'fetch-dynamodb-local.sh');
-const START_TIMEOUT_MS = 30_000;
 
 /** Starts DynamoDB Local in memory on a free port. Downloads it on first use. */
 export async function startDynamoDBLocal(): Promise<Engine> {
@@ -21,15 +20,21 @@ export async function startDynamoDBLocal(): Promise<Engine> {
       ...['-jar', 'DynamoDBLocal.jar'],
       ...['-port', String(port), '-inMemory', '-sharedDb'],
     ],
-    { cwd: folder, stdio: 'ignore' },
+    { cwd: folder },
   );
   const kill = () => {
     engine.kill('SIGKILL');
   };
   process.once('exit', kill);
-  await waitUntilReady(engine, port);
+  // DynamoDB Local keeps running if its port is taken.
+  engine.stderr.on('data', (text) => {
+    if (String(text).includes('BindException')) kill();
+  });
+  const endpoint = `http://127.0.0.1:${String(port)}`;
+  // It prints nothing when it is ready.
+  await waitForStartup('DynamoDB Local', engine, () => isDynamoDB(endpoint));
   return {
-    endpoint: `http://127.0.0.1:${String(port)}`,
+    endpoint,
     stop: async () => {
       process.removeListener('exit', kill);
       const exited = once(engine, 'exit');
@@ -39,26 +44,9 @@ export async function startDynamoDBLocal(): Promise<Engine> {
   };
 }
 
-async function waitUntilReady(engine: ChildProcess, port: number): Promise<void> {
-  const endMs = Date.now() + START_TIMEOUT_MS;
-  while (!(await tryConnect(port))) {
-    if (engine.exitCode !== null) {
-      throw new Error(`DynamoDB Local exited during startup with code ${String(engine.exitCode)}`);
-    }
-    if (Date.now() > endMs) throw new Error('DynamoDB Local did not start within 30 s');
-  }
-}
-
-/** Resolves to `false` only after a short delay, so that the polling loop does not spin. */
-function tryConnect(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect(port, '127.0.0.1');
-    socket.once('connect', () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.once('error', () => {
-      setTimeout(resolve, 50, false);
-    });
-  });
+async function isDynamoDB(endpoint: string): Promise<boolean> {
+  const body = await fetch(endpoint, { signal: AbortSignal.timeout(1000) })
+    .then((response) => response.text())
+    .catch(() => '');
+  return body.includes('com.amazonaws.dynamodb');
 }

@@ -6,9 +6,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from './redis-server.js';
+import { freePort } from './free-port.js';
+import { waitForStartup } from './startup.js';
 
-const START_TIMEOUT_MS = 60_000;
 const DEBIAN_VERSIONS_DIRECTORY = '/usr/lib/postgresql';
 
 type Settings = Readonly<Record<string, string>>;
@@ -83,7 +83,7 @@ async function spawnServer(
   const [data, port] = [join(folder, 'data'), await freePort()];
   const options = encoding ? ['-E', encoding, '--locale', 'C'] : ['-E', 'UTF8'];
   const initdb = ['-D', data, '-U', 'postgres', '-A', 'trust', '--no-sync', ...options];
-  execFileSync(findProgram('initdb'), initdb, { ...owner, cwd: folder, stdio: 'ignore' });
+  execFileSync(findProgram('initdb'), initdb, { ...owner, cwd: folder, stdio: 'pipe' });
 
   const config = { listen_addresses: '127.0.0.1', port, fsync: 'off', ...settings };
   const launch = () =>
@@ -140,21 +140,5 @@ function findUnprivilegedUser(): { readonly uid: number; readonly gid: number } 
 }
 
 function waitUntilReady(server: ChildProcess): Promise<void> {
-  return new Promise((resolve, reject) => {
-    let log = '';
-    const timer = setTimeout(() => {
-      reject(new Error(`PostgreSQL did not start in time: ${log}`));
-    }, START_TIMEOUT_MS);
-    server.stderr?.on('data', (text: Buffer) => {
-      log += String(text);
-      if (!log.includes('ready to accept connections')) return;
-      clearTimeout(timer);
-      server.stderr?.removeAllListeners('data').resume();
-      resolve();
-    });
-    server.once('exit', () => {
-      clearTimeout(timer);
-      reject(new Error(`PostgreSQL exited during startup: ${log}`));
-    });
-  });
+  return waitForStartup('PostgreSQL', server, /ready to accept connections/);
 }

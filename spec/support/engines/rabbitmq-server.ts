@@ -3,17 +3,21 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { freePort } from './redis-server.js';
+import { freePort } from './free-port.js';
+import { waitForStartup } from './startup.js';
 
 /** Debian's `rabbitmq-server` command is a wrapper that runs this script as another user. */
 const SERVER = process.env['RABBITMQ_SERVER'] ?? '/usr/lib/rabbitmq/bin/rabbitmq-server';
 
 /**
  * The node would start epmd as a daemon that outlives it, so this script starts one first. It kills
- * its process group when the node exits or its input closes, even if the test process crashed.
+ * its process group when either exits, on SIGTERM, or when its input closes, even if the test
+ * process crashed. epmd prints nothing if its port is taken.
  */
-const SCRIPT = 'epmd & ("$0"; kill -9 0) & read -r _; kill -9 0';
+const SCRIPT = `trap 'kill -9 0' TERM
+(epmd; echo "epmd exited. Is port $ERL_EPMD_PORT already in use?"; kill -9 0) &
+("$0"; kill -9 0) &
+read -r _; kill -9 0`;
 
 /** A temporary RabbitMQ node that listens only on loopback. */
 export interface RabbitMqServer {
@@ -41,22 +45,10 @@ export async function startRabbitMqServer(): Promise<RabbitMqServer> {
     RABBITMQ_LOG_BASE: folder,
     RABBITMQ_LOGS: '-',
   };
-  const group = spawn('sh', ['-c', SCRIPT, SERVER], {
-    env,
-    cwd: folder,
-    detached: true,
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
+  const group = spawn('sh', ['-c', SCRIPT, SERVER], { env, cwd: folder, detached: true });
   const closed = once(group, 'close');
 
-  await new Promise<void>((resolve, reject) => {
-    let log = '';
-    createInterface(group.stdout).on('line', (line) => {
-      log += `${line}\n`;
-      if (line.includes('Server startup complete')) resolve();
-    });
-    void closed.then(() => reject(new Error(`RabbitMQ exited during startup:\n${log}`)));
-  });
+  await waitForStartup('RabbitMQ', group, /Server startup complete/);
   return {
     url: `amqp://127.0.0.1:${String(port)}`,
     stop: async () => {

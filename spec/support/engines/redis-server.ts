@@ -1,11 +1,10 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-
-const START_TIMEOUT_MS = 30_000;
+import { freePort } from './free-port.js';
+import { waitForStartup } from './startup.js';
 
 /** A temporary `redis-server` process with its own port and data directory. */
 export interface RedisServer {
@@ -52,15 +51,8 @@ export async function startRedisServer(
   process.once('exit', killAtExit);
 
   const start = async (): Promise<void> => {
-    server = spawn(process.env['REDIS_SERVER'] ?? 'redis-server', args, { stdio: 'ignore' });
-    let failure: Error | undefined;
-    server.once('error', (error) => (failure = error));
-    const endMs = Date.now() + START_TIMEOUT_MS;
-    while (!(await ping(port))) {
-      if (failure !== undefined) throw failure;
-      if (server.exitCode !== null) throw new Error('redis-server exited during startup');
-      if (Date.now() > endMs) throw new Error('redis-server did not start within 30 s');
-    }
+    server = spawn(process.env['REDIS_SERVER'] ?? 'redis-server', args);
+    await waitForStartup('redis-server', server, /Ready to accept connections|Sentinel ID is/);
   };
   const kill = async (): Promise<void> => {
     if (server === undefined) return;
@@ -85,33 +77,4 @@ export async function startRedisServer(
       await rm(folder, { recursive: true });
     },
   };
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
-}
-
-/** Resolves to `false` only after a short delay, so that the polling loop does not spin. */
-function ping(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect(port, '127.0.0.1', () => socket.write('PING\r\n'));
-    const end = (ready: boolean) => {
-      socket.destroy();
-      if (ready) resolve(true);
-      else setTimeout(resolve, 20, false);
-    };
-    // Any response except LOADING means that the server is ready, even an authentication error.
-    socket.once('data', (data) => {
-      end(!data.toString().startsWith('-LOADING'));
-    });
-    socket.once('error', () => {
-      end(false);
-    });
-  });
 }

@@ -17,6 +17,7 @@ import type {
 
 /** How long `docker stop` waits between SIGTERM and SIGKILL by default. */
 const GRACE_PERIOD_MS = 10_000;
+const MAX_OUTPUT_LENGTH = 4000;
 
 /** A Node.js program that accepts `POST /orders`, and prints "Listening on" and its URL. */
 export interface Program {
@@ -74,15 +75,20 @@ export class Servers implements Deployment {
     const killChild = () => child.kill('SIGKILL');
     process.once('exit', killChild);
     let isEnding = false;
+    let lastOutput = '';
+    const collect = (text: string): void => {
+      log(text);
+      lastOutput = (lastOutput + text).slice(-MAX_OUTPUT_LENGTH);
+    };
     child.once('close', () => {
       process.off('exit', killChild);
       // A crash ends the drill, because the other server would hide it.
-      if (!isEnding) throw new Error(`A server crashed. See the log of ${name}`);
+      if (!isEnding) throw new Error(`A server crashed. See the log of ${name}:\n${lastOutput}`);
     });
     const listening = deferred<string>();
-    child.stderr.setEncoding('utf8').on('data', log);
+    child.stderr.setEncoding('utf8').on('data', collect);
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      log(text);
+      collect(text);
       const port = /Listening on .*:(\d+)/.exec(text)?.[1];
       if (port !== undefined) listening.resolve(`http://127.0.0.1:${port}`);
     });

@@ -1,0 +1,9 @@
+import { expect } from 'chai';
+import { startDynamoDBLocal } from './dynamodb-local.js';
+import { startOnTakenPort } from './port-faults.js';
+
+describe('starting DynamoDB Local', () => {
+  it('reports a port that is taken', async () => {
+    expect(await startOnTakenPort(startDynamoDBLocal)).to.match(/exited.*already in use/s);
+  });
+});
