@@ -17,6 +17,9 @@ describe('isFinalResponse', () => {
     const retryable = [
       ...[500, 503, '502', 408, 425, 429].map((statusCode) => ({ statusCode })),
       ...[500, 429].map((status) => new Response(null, { status })),
+      ...[{}, '', null, undefined].map((body) => ({ status: 503, body })),
+      { status: 409, body: '', headers: { 'Retry-After': '1' } },
+      { statusCode: 503, status: 'error', body: '' },
       { statusCode: 409, headers: { 'Retry-After': '1' } },
       { statusCode: 409, headers: { 'retry-after': 1, 'x-currency': '€' } },
       new Response(null, { status: 409, headers: { 'Retry-After': '1' } }),
@@ -34,6 +37,8 @@ describe('isFinalResponse', () => {
       { statusCode: 202, headers: { 'Retry-After': '1' } },
       { statusCode: 409, headers: null },
       { status: 500, amount: 500 },
+      ...[201, 409, 'queued'].map((status) => ({ status, body: '' })),
+      { statusCode: 200, status: 500, body: '' },
       { batchItemFailures: [] },
       { content: [{ type: 'text', text: 'paid' }], isError: false },
       { isError: true, amount: 5 },
