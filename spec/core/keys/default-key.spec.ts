@@ -82,6 +82,17 @@ describe('the default key', () => {
     expect(getDefaultId({ requestId: 'r1', amount: 5 })).to.match(/^orders#sha256:/);
   });
 
+  const received = { MessageId: 'm1', ReceiptHandle: 'AQEB1', Body: 'o1' };
+  for (const [what, argument, field] of [
+    ['message', received, 'ReceiptHandle'],
+    ['array of messages', [received], '[0].ReceiptHandle'],
+    ['whole response', { $metadata: {}, Messages: [received] }, 'Messages[0].ReceiptHandle'],
+  ] as const) {
+    it(`rejects the SQS client's ${what}`, () => {
+      expect(expectKeyError(() => getDefaultId(argument)).reason).to.include(field);
+    });
+  }
+
   it('is stable for an entity with methods and caching getters', () => {
     const order = new Order();
 
