@@ -121,6 +121,14 @@ describe('the MAYFLY_REPLAY_DIFFERS warning', () => {
     }
   });
 
+  it('suggests the parsed body or responseCodec only for a Response that replays as data', async () => {
+    const changed = codec({ decode: () => Object.assign(new Response(), { attempt: 2 }) });
+
+    expect(await getWarning(new Response('paid'))).to.match(/parsed body.*responseCodec/);
+    expect(await getWarning(/a/)).not.to.include('responseCodec');
+    expect(await getWarning(new Response(), changed)).not.to.include('responseCodec');
+  });
+
   it('reports only lost classes if jsonCodec is set explicitly', async () => {
     const result = { pattern: /a/, total: new Money(5) };
 

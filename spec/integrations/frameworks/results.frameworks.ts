@@ -93,6 +93,16 @@ describe('results from other libraries', () => {
     expect(JSON.stringify(store.records())).to.include('ann@').and.not.include('SECRET');
   });
 
+  it("advises the parsed body or responseCodec for node-fetch's Response, and not instanceCodec", async () => {
+    const { Response } = await import('node-fetch');
+    const response = new Response('{"receipt":1}');
+
+    expect(await getWarning(response))
+      .to.match(/parsed body.*responseCodec/)
+      .and.not.include('instanceCodec');
+    expect(await getReplay(await response.json())).to.deep.equal({ receipt: 1 });
+  });
+
   it('never replays an Observable as a success', async () => {
     await captureWarnings(() =>
       expectRejection(getReplay(of(1)), IdempotencyResultUnavailableError),
