@@ -4,9 +4,10 @@
  *
  * To run a subset: npm run test:compilers -- --grep Babel
  */
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect } from 'chai';
+import { getContractFiles, NESTED_VALUE_TEST } from '../support/docs/contract-example.js';
 import {
   resolvePackage,
   getOutputDirectory,
@@ -165,4 +166,30 @@ describe('the decorators', () => {
       /TypeError: .*"experimentalDecorators"/,
     );
   });
+});
+
+describe("custom-stores.md's contract tests", () => {
+  before(prepareWorkspace);
+
+  for (const [name, group] of [
+    ['Vitest 3', 'vitest-3'],
+    ['Vitest 5', '.'],
+  ] as const) {
+    it(`pass in ${name}, unless the store is faulty`, async () => {
+      const folder = getOutputDirectory(name);
+      mkdirSync(folder, { recursive: true });
+      function runContract(isFaulty: boolean): Promise<string> {
+        const runner = resolvePackage(group, 'vitest/dist/index.js');
+        for (const [file, code] of Object.entries(getContractFiles(runner, { isFaulty }))) {
+          writeFileSync(path.join(folder, file), code);
+        }
+        return run(folder, ['vitest', 'run'], group).catch(String);
+      }
+
+      expect(await runContract(false)).to.match(/Test Files +1 passed/);
+      expect(await runContract(true))
+        .to.match(/Tests +1 failed/)
+        .and.include(`complete > ${NESTED_VALUE_TEST}`);
+    });
+  }
 });

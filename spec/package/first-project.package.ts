@@ -3,6 +3,7 @@ import { transformSync } from 'esbuild';
 import path from 'node:path';
 import { Script } from 'node:vm';
 import { parse } from 'yaml';
+import { getContractFiles, NESTED_VALUE_TEST } from '../support/docs/contract-example.js';
 import { guide, readme, type Page } from '../support/docs/pages.js';
 import { startDynalite } from '../support/engines/dynalite.js';
 import type { Engine } from '../support/engines/engine.js';
@@ -77,19 +78,35 @@ describe('following README.md and the guides in an empty project', () => {
     expect(control, 'control').to.include('TS5011');
   });
 
-  it("charges once under @swc/jest, which needs testing.md's .swcrc", async () => {
+  function runJest(testRegex: string): Promise<string> {
     const tools = path.join(__dirname, 'tools/node_modules');
     const transform = { '\\.ts$': path.join(tools, '@swc/jest') };
-    const config = JSON.stringify({ transform, testRegex: 'order-service.test.js' });
-    const runJest = () =>
-      project.run(path.join(tools, '.bin/jest'), '--no-cache', '--config', config);
+    const config = JSON.stringify({ transform, testRegex });
+    return project.run(path.join(tools, '.bin/jest'), '--no-cache', '--json', '--config', config);
+  }
+
+  it("charges once under @swc/jest, which needs testing.md's .swcrc", async () => {
+    const runTest = () => runJest('order-service.test.js');
     project.add('order-service.test.js');
     project.write('order-service.ts', findBlock(readme, '// order-service.ts').code);
 
-    expect((await expectRejection(runJest())).message, 'control').to.include('Syntax Error');
+    expect((await expectRejection(runTest())).message, 'control').to.include('Syntax Error');
 
     project.write('.swcrc', findBlock(guide('testing.md'), '"jsc"').code);
-    await runJest();
+    await runTest();
+  });
+
+  it("passes custom-stores.md's contract tests under Jest, unless the store is faulty", async () => {
+    function runContract(isFaulty: boolean): Promise<string> {
+      const files = getContractFiles('@jest/globals', { isFaulty });
+      for (const [file, code] of Object.entries(files)) project.write(file, code);
+      return runJest('map-store.spec.ts').catch(String);
+    }
+
+    expect(await runContract(false)).to.include('"success":true');
+    expect(await runContract(true))
+      .to.match(/Tests: +1 failed/)
+      .and.include(`● MapStore implements the store contract › complete › ${NESTED_VALUE_TEST}`);
   });
 
   describe('aws-lambda.md', () => {
