@@ -84,6 +84,15 @@ describe('responseCodec', () => {
     expect(response.headers.getSetCookie()).to.deep.equal(['session=SECRET']);
   });
 
+  it('does not replay a whole body as chunked', async () => {
+    const headers = { 'Transfer-Encoding': 'chunked', Trailer: 'Server-Timing' };
+    const response = new Response('paid', { headers });
+
+    const replay = await responseCodec.decode((await responseCodec.encode(response))!);
+
+    expect([...replay.headers.keys()]).to.deep.equal(['content-type']);
+  });
+
   it('leaves one chunk queued for a whole body, and every chunk for a stream', async () => {
     async function countQueuedChunks(response: Response): Promise<number> {
       const replay = await responseCodec.decode((await responseCodec.encode(response))!);
