@@ -7,7 +7,7 @@ import { InterceptedStore } from '../support/intercepted-store.js';
 import { mock } from '../support/mock.js';
 import { namedExamples } from '../support/docs/examples.js';
 import { payments, type Order } from '../support/docs/sample-app/orders.js';
-import { guide } from '../support/docs/pages.js';
+import { findInlineCode, guide } from '../support/docs/pages.js';
 
 interface Deployment {
   /** A module that exports `pay`. */
@@ -38,21 +38,27 @@ const withNames = (name: string, method: string, namespace?: string): Deployment
   code: declareClass(name, method, namespace) + exportCall(name, method),
 });
 
-async function deploy(
-  { code, build, lambdaFunction }: Deployment,
-  records: library.MemoryStore,
-  orderIds: readonly string[],
-): Promise<void> {
+/** Sets the function's name in `process.env`, and returns the module's exports. */
+async function load<Exports>({ code, build, lambdaFunction }: Deployment): Promise<Exports> {
   if (lambdaFunction === undefined) delete process.env['AWS_LAMBDA_FUNCTION_NAME'];
   else process.env['AWS_LAMBDA_FUNCTION_NAME'] = lambdaFunction;
   const built = await transform(code, { loader: 'ts', format: 'cjs', target: 'es2022', ...build });
-  const module = { exports: {} as { pay(order: Order): Promise<string> } };
-  const load = (name: string) => (name === 'mayfly-idempotency' ? library : { payments });
-  Reflect.apply(compileFunction(built.code, ['module', 'require']), undefined, [module, load]);
+  const module = { exports: {} as Exports };
+  const resolve = (name: string) => (name === 'mayfly-idempotency' ? library : { payments });
+  Reflect.apply(compileFunction(built.code, ['module', 'require']), undefined, [module, resolve]);
+  return module.exports;
+}
+
+async function deploy(
+  deployment: Deployment,
+  records: library.MemoryStore,
+  orderIds: readonly string[],
+): Promise<void> {
+  const { pay } = await load<{ pay: (order: Order) => Promise<string> }>(deployment);
   // Each process has its own store object for the same records.
   await withIdempotencyOverrides({ store: new InterceptedStore(records) }, async () => {
     for (const id of orderIds) {
-      expect(await module.exports.pay({ id, amount: 500 })).to.equal(`receipt of ${id}`);
+      expect(await pay({ id, amount: 500 })).to.equal(`receipt of ${id}`);
     }
   });
 }
@@ -147,6 +153,58 @@ describe('keys.md: give each method its own namespace', () => {
 
     expect(await charge('pay')).to.deep.equal(ONCE_EACH);
     expect(await charge()).to.deep.equal(CHARGED_AGAIN);
+  });
+});
+
+describe('keys.md and options.md: pin the name that the records have', () => {
+  /** Runs a script that calls `getRecordId`, and returns the part of the ID before `#`. */
+  async function findName(lambdaFunction?: string): Promise<string> {
+    const originalEnv = process.env;
+    process.env = { ...originalEnv };
+    const code = `${declareClass('Orders', 'place', undefined)}
+      import { getRecordId } from 'mayfly-idempotency';
+      const orders = new Orders();
+      export const id = getRecordId(orders.place, [{ id: 'o-1' }], orders);`;
+    const { id } = await load<{ id: string }>({ code, lambdaFunction }).finally(() => {
+      process.env = originalEnv;
+    });
+    return id.split('#')[0]!;
+  }
+
+  it("set AWS_LAMBDA_FUNCTION_NAME in the script that finds a Lambda function's name", async () => {
+    const pin = (namespace: string) =>
+      chargeAcross(
+        { ...withNames('Orders', 'place'), lambdaFunction: 'api' },
+        { ...withNames('Purchases', 'submit', namespace), lambdaFunction: 'api' },
+      );
+
+    expect(await pin(await findName('api'))).to.deep.equal(ONCE_EACH);
+    expect(await pin(await findName()), 'control').to.deep.equal(CHARGED_AGAIN);
+  });
+
+  it('do not set that variable on a server', async () => {
+    const server = withNames('Orders', 'place');
+    const control = { ...server, lambdaFunction: 'api' };
+
+    expect(await chargeAcross(server, server)).to.deep.equal(ONCE_EACH);
+    expect(await chargeAcross(server, control), 'control').to.deep.equal(CHARGED_AGAIN);
+  });
+
+  it("include `static` in a static method's name", async () => {
+    const asStatic = ({ code }: Deployment): Deployment => ({
+      code: code.replace('async ', 'static $&').replace(/new (\w+)\(\)/, '$1'),
+    });
+    const pin = (namespace: string) =>
+      chargeAcross(
+        asStatic(withNames('Orders', 'place')),
+        asStatic(withNames('Purchases', 'submit', namespace)),
+      );
+    const advised = findInlineCode('options.md', '.static.')
+      .replace('Class', 'Orders')
+      .replace('method', 'place');
+
+    expect(await pin(advised)).to.deep.equal(ONCE_EACH);
+    expect(await pin(pinnedName), 'control').to.deep.equal(CHARGED_AGAIN);
   });
 });
 

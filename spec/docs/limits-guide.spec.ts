@@ -1,6 +1,17 @@
 import { expect } from 'chai';
-import { makeIdempotent, MemoryStore } from '../../lib/index.js';
+import {
+  currentExecution,
+  IdempotencyClaimLostError,
+  makeIdempotent,
+  MemoryStore,
+} from '../../lib/index.js';
+import { PaymentFixture } from '../core/engine/fixture.js';
+import { captureWarnings } from '../support/capture-warnings.js';
+import { deferred } from '../support/deferred.js';
+import { FakeProvider } from '../support/docs/fake-provider.js';
 import { runEditedExample } from '../support/docs/run-guide-example.js';
+import { expectRejection } from '../support/expect-rejection.js';
+import { dropRequest } from '../support/intercepted-store.js';
 
 describe('limits.md: change the key or the store when no retries are pending', () => {
   for (const [what, change] of [
@@ -114,7 +125,7 @@ describe("limits.md: move an override's side effect to another decorated method"
   }
 });
 
-describe('limits.md: create the instance, or bind the method, after the class definition', () => {
+describe('limits.md: move code that saves or binds the method below the class definition', () => {
   const declareOrders = (members: string, place: string): string => `
     class Orders {
       ${members}
@@ -124,8 +135,10 @@ describe('limits.md: create the instance, or bind the method, after the class de
   const BINDS_ITSELF = 'constructor() { this.place = this.place.bind(this); }';
   const INSTANCE = 'static instance = new Orders();';
   const BOUND = 'Orders.instance.place.bind(Orders.instance)';
+  const ROUTES = '{ place: Orders.prototype.place }';
+  const dispatch = (table: string) => `(id: string) => ${table}.place.call(new Orders(), id)`;
 
-  for (const [what, inStaticField, afterClass] of [
+  for (const [what, inClass, afterClass] of [
     [
       'an instance that binds its method',
       declareOrders(`${BINDS_ITSELF} ${INSTANCE}`, 'Orders.instance.place'),
@@ -136,11 +149,79 @@ describe('limits.md: create the instance, or bind the method, after the class de
       declareOrders(`${INSTANCE} static handler = ${BOUND};`, 'Orders.handler'),
       declareOrders(INSTANCE, BOUND),
     ],
+    [
+      'a method that a static block binds',
+      declareOrders(`${INSTANCE} static { Orders.handler = ${BOUND}; }`, 'Orders.handler'),
+      declareOrders(INSTANCE, `Orders.handler = ${BOUND}`),
+    ],
+    [
+      'a table of methods',
+      declareOrders(`static routes = ${ROUTES};`, dispatch('Orders.routes')),
+      `${declareOrders('', dispatch('routes'))} const routes = ${ROUTES};`,
+    ],
   ] as const) {
     it(`charges once with ${what}`, async () => {
       expect(await listEffects(afterClass, true)).to.deep.equal(['charge']);
-      expect(await listEffects(inStaticField, true), 'control').to.deep.equal(['charge', 'charge']);
-      expect(await listEffects(inStaticField, false), 'standard').to.deep.equal(['charge']);
+      expect(await listEffects(inClass, true), 'control').to.deep.equal(['charge', 'charge']);
+      expect(await listEffects(inClass, false), 'standard').to.deep.equal(['charge']);
     });
   }
+});
+
+describe("limits.md: add an expired link's ID to the key", () => {
+  /** Returns the link that each of three visits gets. The first link expires after the first. */
+  async function listLinks(key: (orderId: string, expiredId: string) => string | string[]) {
+    const provider = new FakeProvider();
+    const createLink = makeIdempotent(
+      async (reference: string, _expiredId: string) => {
+        const downstreamKey = currentExecution().downstreamKey('link');
+        return (await provider.charge({ reference, amount: 500 }, downstreamKey)).id;
+      },
+      { namespace: 'link', key, store: new MemoryStore() },
+    );
+    const expired = await createLink('o-1', 'none');
+    return [expired, await createLink('o-1', expired), await createLink('o-1', expired)];
+  }
+
+  it('creates one new link', async () => {
+    expect(await listLinks((...ids) => ids)).to.deep.equal(['ch_1', 'ch_2', 'ch_2']);
+    expect(await listLinks((id) => id), 'control').to.deep.equal(['ch_1', 'ch_1', 'ch_1']);
+  });
+});
+
+describe('limits.md: use a downstream key for a call that reconnects too late', () => {
+  /** A call loses the store, and charges before or after a retry has taken over its key. */
+  async function countCharges(protection: 'downstream key' | 'recover', when: 'before' | 'after') {
+    const [fixture, provider, takenOver] = [new PaymentFixture(), new FakeProvider(), deferred()];
+    const recover = () => provider.charges.length > 0 && { result: provider.charges[0] };
+    const options = protection === 'recover' ? { recover } : {};
+    async function charge(delay?: Promise<void>) {
+      const key = protection === 'recover' ? undefined : currentExecution().downstreamKey('charge');
+      await delay;
+      return provider.charge({ reference: 'o-1', amount: 500 }, key);
+    }
+
+    await captureWarnings(async () => {
+      fixture.store.always('renew', dropRequest());
+      const cutOff = fixture.pay(options, () =>
+        when === 'after' ? charge(takenOver.promise) : charge().then(() => takenOver.promise),
+      );
+      await fixture.clock.advance(60_000);
+      const retry = fixture.pay({ ...options, store: fixture.connectRemoteStore() }, charge);
+      await fixture.settleWithin(10_000, retry);
+      takenOver.resolve();
+      await expectRejection(cutOff, IdempotencyClaimLostError);
+    }).finally(() => fixture.close());
+    return provider.charges.length;
+  }
+
+  it('charges once, whenever the call charges', async () => {
+    expect(await countCharges('downstream key', 'before')).to.equal(1);
+    expect(await countCharges('downstream key', 'after')).to.equal(1);
+  });
+
+  it('control: `recover` prevents a second charge only if the first has happened', async () => {
+    expect(await countCharges('recover', 'before')).to.equal(1);
+    expect(await countCharges('recover', 'after')).to.equal(2);
+  });
 });

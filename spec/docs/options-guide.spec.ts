@@ -1,12 +1,14 @@
 import { expect } from 'chai';
 import { currentExecution, isFinalResponse, makeIdempotent, MemoryStore } from '../../lib/index.js';
 import { header } from '../../lib/integrations/http/index.js';
+import { DynamoDBStore } from '../../lib/stores/dynamodb/index.js';
 import { IN_PROGRESS, PaymentFixture, type PayOptions } from '../core/engine/fixture.js';
 import { captureWarnings, expectWarning } from '../support/capture-warnings.js';
 import { deferred } from '../support/deferred.js';
 import { expectRejection } from '../support/expect-rejection.js';
 import { dropRequest } from '../support/intercepted-store.js';
 import {
+  CHARGED_AGAIN,
   collectReceipts,
   ONCE_EACH,
   settle,
@@ -76,6 +78,36 @@ describe('options.md, troubleshooting.md and the docstrings of the options', () 
       expect(await retryAfterDeployment(byHeader, cents)).to.deep.equal([MISMATCH]);
       expect(await retryAfterDeployment(byId, cents)).to.deep.equal([2]);
     });
+  });
+
+  it('context: also set `key` if an argument contains the Lambda context', async () => {
+    const requests = ['o-1', 'o-1', 'o-2'].map((orderId, index) => ({
+      orderId,
+      lambdaContext: { awsRequestId: `r-${index}`, getRemainingTimeInMillis: () => 30_000 },
+    }));
+    type Options = ChargeOptions<(typeof requests)[number]>;
+    const control: Options = { context: (request) => request.lambdaContext };
+    const advised: Options = { ...control, key: (request) => request.orderId };
+
+    expect(await collectReceipts(requests, advised)).to.deep.equal(ONCE_EACH);
+    expect(await collectReceipts(requests, control), 'control').to.deep.equal(CHARGED_AGAIN);
+  });
+
+  it("onStoreUnavailable: 'run' needs a store `timeout` below half of the remaining time", async () => {
+    const payWithSilentStore = (storeOptions: { timeout?: number }) =>
+      withFixture((fixture) => {
+        const { clock } = fixture;
+        const client = { send: () => deferred<never>().promise };
+        const store = new DynamoDBStore({ table: 'idem', client, clock, ...storeOptions });
+        const endMs = clock.now() + 3000;
+        const context = { getRemainingTimeInMillis: () => endMs - clock.now() };
+        const call = fixture.tryPay({ store, context, onStoreUnavailable: 'run' });
+        return fixture.settleWithin(3000, call);
+      });
+
+    expect(await payWithSilentStore({ timeout: 1.4 })).to.equal('receipt 1');
+    expect(await payWithSilentStore({ timeout: 1.5 }), 'half').to.equal('ERR_IDEMPOTENCY_STORE');
+    expect(await payWithSilentStore({}), 'control').to.equal('ERR_IDEMPOTENCY_STORE');
   });
 
   it('when: set isFinalResponse, or an unprotected 5xx commits its `commitWith` writes', async () => {

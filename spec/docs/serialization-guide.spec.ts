@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { isFinalResponse, makeIdempotent, MemoryStore } from '../../lib/index.js';
 import { captureWarnings } from '../support/capture-warnings.js';
+import { findInlineCode } from '../support/docs/pages.js';
+import { runEditedExample } from '../support/docs/run-guide-example.js';
 
 describe('serialization.md', () => {
   /** Calls a method three times. It returns `failure` at first, and then has its side effect. */
@@ -32,5 +34,22 @@ describe('serialization.md', () => {
 
     expect(await countSent(results, { recordResultIf: isFinalResponse })).to.equal(1);
     expect(await countSent(results)).to.equal(0);
+  });
+
+  it('isFinalResponse retries a `status` next to a `body`, but not a saved row', async () => {
+    const options = { recordResultIf: isFinalResponse };
+
+    expect(await countSent<object>([{ status: 503, body: {} }, {}], options)).to.equal(1);
+    expect(await countSent<object>([{ id: 'o-1', status: 500 }, {}], options)).to.equal(0);
+  });
+
+  it('pass isFinalResponse the status of any other shape', async () => {
+    const advised = await runEditedExample<{ recordResultIf: (result: object) => boolean }>(`
+      import { isFinalResponse } from 'mayfly-idempotency';
+      export const recordResultIf = ${findInlineCode('serialization.md', '=> isFinalResponse(')};`);
+    const results: [object, object] = [{ status: 503, data: {} }, { status: 201 }];
+
+    expect(await countSent(results, advised)).to.equal(1);
+    expect(await countSent(results, { recordResultIf: isFinalResponse }), 'control').to.equal(0);
   });
 });

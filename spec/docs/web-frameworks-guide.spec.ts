@@ -1,5 +1,6 @@
 import { rejects } from 'node:assert/strict';
 import { hash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import {
   currentExecution,
@@ -12,6 +13,10 @@ import {
 import { header, jsonBody, markReplayed } from '../../lib/integrations/http/index.js';
 import { overrideIdempotency } from '../../lib/testing/index.js';
 import { captureWarnings } from '../support/capture-warnings.js';
+import { deferred } from '../support/deferred.js';
+import { findInlineCode } from '../support/docs/pages.js';
+import { settle } from '../support/docs/receipts.js';
+import { runEditedExample } from '../support/docs/run-guide-example.js';
 
 type Method = (id: string) => Promise<unknown>;
 
@@ -317,5 +322,85 @@ describe('the advice on HTTP handlers', () => {
 
       expect(saved).to.deep.equal(['below']);
     });
+  });
+});
+
+describe('web-frameworks.md: a function that Next.js has built twice', () => {
+  let charges: number;
+  let beforeResponse: Promise<void> | undefined;
+  let restore: () => void;
+
+  beforeEach(() => {
+    [charges, beforeResponse] = [0, undefined];
+    restore = overrideIdempotency({ store: new MemoryStore() });
+  });
+  afterEach(() => restore());
+
+  const WRAPPED = 'makeIdempotent(method, options)';
+  const getAdvised = () => `async (id) => {
+    const outcome = await runIdempotent(id, method, options);
+    if (outcome.status !== 'in-progress') return outcome.result;
+    throw ${findInlineCode('web-frameworks.md', 'new IdempotencyInProgressError')};
+  }`;
+
+  async function charge(): Promise<string> {
+    const receipt = `receipt ${++charges}`;
+    await beforeResponse;
+    return receipt;
+  }
+
+  /** Each bundle's minifier chooses its own `parameter`, so the copies differ in source text. */
+  async function buildCopy(parameter: string, pay: string, namespace = 'pay'): Promise<Method> {
+    const source = `
+      import { IdempotencyInProgressError, makeIdempotent, runIdempotent } from 'mayfly-idempotency';
+      import { charge } from 'payments';
+      const method = async (${parameter}) => charge(${parameter});
+      const options = { namespace: '${namespace}', key: (id) => id };
+      export const pay = ${pay};`;
+    return (await runEditedExample<{ pay: Method }>(source, { load: () => ({ charge }) })).pay;
+  }
+
+  it('charges once with runIdempotent, and replays a record from before the switch', async () => {
+    const before = await buildCopy('a', WRAPPED);
+    await before('o-1');
+    const [route, action] = [
+      await buildCopy('a', getAdvised()),
+      await buildCopy('b', getAdvised()),
+    ];
+
+    expect([await route('o-1'), await action('o-1')]).to.eql(['receipt 1', 'receipt 1']);
+    expect([await route('o-2'), await action('o-2')]).to.eql(['receipt 2', 'receipt 2']);
+  });
+
+  it('refuses a concurrent duplicate with runIdempotent', async () => {
+    const [route, action] = [
+      await buildCopy('a', getAdvised()),
+      await buildCopy('b', getAdvised()),
+    ];
+    const response = deferred();
+    beforeResponse = response.promise;
+    const first = route('o-1');
+    await setImmediate();
+
+    const duplicate = settle(action('o-1'));
+    await setImmediate();
+    response.resolve();
+
+    expect([await first, await duplicate]).to.eql(['receipt 1', 'ERR_IDEMPOTENCY_IN_PROGRESS']);
+  });
+
+  it('control: throws a TypeError that names the guide with makeIdempotent', async () => {
+    const [route, action] = [await buildCopy('a', WRAPPED), await buildCopy('b', WRAPPED)];
+    await route('o-1');
+
+    await rejects(action('o-1'), { name: 'TypeError', message: /Next\.js.*"Web frameworks"/ });
+    expect(charges).to.equal(1);
+  });
+
+  it('control: charges twice with a second namespace', async () => {
+    const route = await buildCopy('a', WRAPPED);
+    const action = await buildCopy('b', WRAPPED, 'pay-action');
+
+    expect([await route('o-1'), await action('o-1')]).to.eql(['receipt 1', 'receipt 2']);
   });
 });

@@ -66,3 +66,13 @@ export function guide(file: string): Page {
   if (found === undefined) throw new Error(`lib/docs/${file} does not exist`);
   return found;
 }
+
+/** Returns the first inline code of a guide that contains `marker`. */
+export function findInlineCode(file: string, marker: string): string {
+  const spans = guide(file)
+    .text.replace(FENCED, '')
+    .matchAll(/(`+)(.+?)\1/g);
+  const found = [...spans].map((span) => span[2]!).find((code) => code.includes(marker));
+  if (found === undefined) throw new Error(`lib/docs/${file} has no inline code with ${marker}`);
+  return found;
+}
