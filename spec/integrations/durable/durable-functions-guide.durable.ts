@@ -8,6 +8,7 @@ import { expect } from 'chai';
 import { configureIdempotency, makeIdempotent } from '../../../lib/index.js';
 import { CliHarness } from '../../cli/harness.js';
 import { describeProviderTimeout } from '../../support/docs/charging-recipe.js';
+import { findInlineCode } from '../../support/docs/pages.js';
 import { payments } from '../../support/docs/sample-app/orders.js';
 import { shipping } from '../../support/docs/sample-app/shipping.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
@@ -85,6 +86,42 @@ describe('durable-functions.md', () => {
         expect(await sendOrder('// durable-workflow.ts', edit)).to.include(counts);
       });
     }
+
+    describe('with a `recordErrorIf` that matches the name of an error', () => {
+      /** Sends an order that cannot be shipped twice. The method rethrows `rethrown`. */
+      async function sendTwice(rethrown: string, ...edits: Edit[]) {
+        const refusal = Object.assign(new Error('no such street'), { name: 'Undeliverable' });
+        const ship = mock.method(shipping, 'ship', () => Promise.reject(refusal));
+        const handler = await deploy('// durable-workflow.ts', [
+          ['withDurableExecution,', '$& StepError,'],
+          ['shipping.ship(order)', '$&, { retryStrategy: () => ({ shouldRetry: false }) }'],
+          [/const receipt.*return receipt;/s, `try { $& } catch (error) { throw ${rethrown}; }`],
+          ["'place-order',", "$& recordErrorIf: (error) => error.name === 'Undeliverable',"],
+          ...edits,
+        ]);
+        const send = () => new Execution(handler).outcome();
+        return { names: [await send(), await send()], attempts: ship.mock.callCount() };
+      }
+      const findAdvice = () => findInlineCode('durable-functions.md', 'instanceof StepError');
+      const STORED = { names: ['Undeliverable', 'Undeliverable'], attempts: 1 };
+
+      it("keep the name of a step's error if the method rethrows its cause", async () => {
+        expect(await sendTwice(findAdvice())).to.deep.equal(STORED);
+      });
+
+      it("keep the name of the method's own error too", async () => {
+        const withoutStep: Edit = [/context\.step\('ship'.*/, 'shipping.ship(order);'];
+
+        expect(await sendTwice(findAdvice(), withoutStep)).to.deep.equal(STORED);
+      });
+
+      it('control: lose the name without that, and run the step again', async () => {
+        expect(await sendTwice('error')).to.deep.equal({
+          names: ['StepError', 'StepError'],
+          attempts: 2,
+        });
+      });
+    });
   });
 
   describe('concurrent calls, if one fails while another waits', () => {
