@@ -2,11 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { DeleteTableCommand, ScanCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { expect } from 'chai';
-import { currentExecution, makeIdempotent } from '../../lib/index.js';
+import { currentExecution, makeIdempotent, MemoryStore } from '../../lib/index.js';
 import { problemResponse } from '../../lib/integrations/http/index.js';
 import { createIdempotencyTable, DynamoDBStore } from '../../lib/stores/dynamodb/index.js';
 import { manualClock, withIdempotencyOverrides } from '../../lib/testing/index.js';
 import { realTime } from '../internals.js';
+import { captureWarnings } from '../support/capture-warnings.js';
 import { startDynamoDBLocal } from '../support/engines/dynamodb-local.js';
 import { createLocalClient, type Engine } from '../support/engines/engine.js';
 import { mock } from '../support/mock.js';
@@ -59,6 +60,32 @@ describe('crash-recovery.md, on DynamoDB Local', () => {
   afterEach(async () => {
     mock.restoreAll();
     for (const TableName of TABLES) await client.send(new DeleteTableCommand({ TableName }));
+  });
+
+  it('testing.md: with `enabled: false`, swap in a MemoryStore with `applyWrites`', async () => {
+    const store = new DynamoDBStore({ table: 'idempotency', client });
+    const place = makeIdempotent(
+      async (id: string) => {
+        currentExecution().commitWith([{ Put: { TableName: 'orders', Item: marshall({ id }) } }]);
+      },
+      { namespace: 'place', store },
+    );
+    async function countItems(overrides: object) {
+      await captureWarnings(() =>
+        withIdempotencyOverrides({ enabled: false, ...overrides }, () => place('o-1')),
+      );
+      const count = async (TableName: string) =>
+        (await client.send(new ScanCommand({ TableName }))).Count;
+      return { orders: await count('orders'), records: await count('idempotency') };
+    }
+    const applyWrites = mock.fn();
+
+    expect(await countItems({ store: new MemoryStore({ applyWrites }) })).to.eql({
+      orders: 0,
+      records: 0,
+    });
+    expect(applyWrites.mock.callCount()).to.equal(1);
+    expect(await countItems({}), 'control').to.eql({ orders: 1, records: 0 });
   });
 
   describe('a key that returns after the TTL', () => {

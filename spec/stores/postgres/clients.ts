@@ -75,7 +75,10 @@ export function connectPrisma(
   };
 }
 
-async function connectTypeOrm({ url }: Database, poolSize?: number): Promise<ClientFixture> {
+export async function connectTypeOrm(
+  { url }: Pick<Database, 'url'>,
+  poolSize?: number,
+): Promise<ClientFixture> {
   const { DataSource, EntitySchema } = load('typeorm');
   const columns = { n: { type: 'int', primary: true, generated: true }, id: { type: 'text' } };
   const entities = [new EntitySchema({ name: 'orders', columns })];
@@ -160,7 +163,11 @@ export const managedClients: Readonly<Record<string, Connect>> = {
       transact: (work) => orm.em.transactional(work),
       savepoint: (tx, work) => tx.transactional(work),
       Transactional: () => Transactional({ context: orm.em }),
-      bypasses: [(id) => orm.em.fork().insert('Order', { id })],
+      bypasses: [
+        (id) => orm.em.fork().insert('Order', { id }),
+        (id) => orm.em.getKnex()('orders').insert({ id }),
+        (id) => orm.em.getConnection().execute('insert into orders (id) values (?)', [id]),
+      ],
       close: () => orm.close(),
     };
   },

@@ -18,9 +18,9 @@ import { mock } from '../../support/mock.js';
 import { countRunsAfterSilentDrop } from '../../support/silent-drop.js';
 import { TcpProxy } from '../../support/tcp-proxy.js';
 import { clients } from './clients.js';
-import { createPlace, decline, failAndRetry, type Finish } from './orders.js';
+import { createPlace, decline, failAndRetry, insertWithSql, type Finish } from './orders.js';
 import { withPgTransaction } from './pg-transaction.js';
-import { load, TestDatabase } from './test-database.js';
+import { load, TestDatabase, type PgPool } from './test-database.js';
 
 describe('postgresql.md', () => {
   const db = new TestDatabase();
@@ -338,6 +338,42 @@ describe('postgresql.md', () => {
 
       expect(await count({})).to.deep.equal([0, 0, 0, 0]);
       expect(await count({ query_timeout: 400 })).to.deep.equal([0, 1, 1, 1]);
+    });
+  });
+
+  describe('never set query_timeout on a pool that your own BEGIN uses', () => {
+    const TIMEOUT = { query_timeout: 500 };
+
+    /** The method inserts an order, and then waits for a lock. The caller retries a failure. */
+    async function countOrders(pool: PgPool, store: PostgresStore): Promise<unknown> {
+      const holder = await db.pool().connect();
+      await holder.query('select pg_advisory_lock(1)');
+      let unlocking: Promise<void> | undefined;
+      const unlock = () =>
+        (unlocking ??= holder.query('select pg_advisory_unlock(1)').then(() => holder.release()));
+      const insert = (id: string) =>
+        withPgTransaction(pool, async (tx) => {
+          await insertWithSql(tx, id);
+          await tx.query('select pg_advisory_xact_lock(1)');
+        }).finally(unlock);
+      const place = makeIdempotent(insert, { namespace: '', key: (id) => id, store });
+
+      const first = place('o-1').catch(() => undefined);
+      // By then, the query and its ROLLBACK have both timed out, if they can.
+      await Promise.race([first, sleep(4 * TIMEOUT.query_timeout).then(unlock)]);
+      await first;
+      await place('o-1');
+      return (await db.count('o-1'))!['orders'];
+    }
+
+    it('saves one order if only a second store has the timeout', async () => {
+      expect(await countOrders(db.pool(), db.store({}, db.pool(TIMEOUT)))).to.equal(1);
+    });
+
+    it("control: the retry also commits the failed call's order", async () => {
+      const pool = db.pool(TIMEOUT);
+
+      expect(await countOrders(pool, db.store({}, pool))).to.equal(2);
     });
   });
 });

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { Idempotent, isFinalResponse, makeIdempotent, MemoryStore } from '../../../lib/index.js';
 import { isSerializationFailure, PostgresStore } from '../../../lib/stores/postgres/index.js';
 import { withIdempotencyOverrides } from '../../../lib/testing/index.js';
+import { captureWarnings } from '../../support/capture-warnings.js';
 import { root } from '../../support/docs/pages.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
 import { deferred } from '../../support/deferred.js';
@@ -300,6 +301,35 @@ describe('transactions.md', () => {
 
       expect(await countOrders()).to.equal(0);
     });
+  });
+
+  it('testing.md: with `enabled: false`, swap in a MemoryStore with a mock transaction', async () => {
+    async function countWrites(id: string, overrides: object): Promise<unknown> {
+      const place = createPlace(db.store());
+      await captureWarnings(() =>
+        withIdempotencyOverrides({ enabled: false, ...overrides }, () => place(id)),
+      );
+      return countOrders(id);
+    }
+    let inserts = 0;
+    const transaction = { query: async () => ({ rows: [{ n: ++inserts }] }) };
+
+    expect(await countWrites('o-1', { store: new MemoryStore({ transaction }) })).to.equal(0);
+    expect(inserts).to.equal(1);
+    expect(await countWrites('o-2', {}), 'control').to.equal(1);
+    expect(await countWrites('o-3', { store: new MemoryStore() }), 'no mock').to.equal(1);
+  });
+
+  it('call initializeTransactionalContext() before any module creates a repository', async () => {
+    const node = [process.execPath, '-r', 'ts-node/register/transpile-only'];
+    const worker = 'spec/stores/postgres/early-repository-worker.ts';
+
+    await Promise.all(
+      ['after', 'before'].map((created) => runCommand(root, [...node, worker, db.url, created])),
+    );
+
+    expect(await countOrders('after')).to.equal(1);
+    expect(await countOrders('before'), 'control').to.equal(2);
   });
 
   for (const [name, connect] of Object.entries(managedClients)) {
