@@ -48,7 +48,7 @@ async function toResponse(refund: Refund): Promise<Response> {
   return Response.json(body, { status: statusCode });
 }
 
-export function serveFetch(fetch: (request: Request) => unknown): Server {
+function serveFetch(fetch: (request: Request) => unknown): Server {
   const listener = getRequestListener(fetch, { overrideGlobalObjects: false });
   return createServer((request, response) => void listener(request, response));
 }
