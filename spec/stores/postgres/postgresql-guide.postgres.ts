@@ -371,7 +371,8 @@ describe('postgresql.md', () => {
     });
 
     it("control: the retry also commits the failed call's order", async () => {
-      const pool = db.pool(TIMEOUT);
+      // A random sweep could otherwise open a second connection, which the retry would get.
+      const pool = db.pool({ ...TIMEOUT, max: 1 });
 
       expect(await countOrders(pool, db.store({}, pool))).to.equal(2);
     });
