@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { listen } from '../listen.js';
 
 const MAX_ATTEMPTS = 100;
-const handedOut = new Set<number>();
+export const handedOutPorts = new Set<number>();
 
 /**
  * Finds a free loopback port for another process. Never returns a port twice, because the operating
@@ -14,8 +14,8 @@ export async function freePort(): Promise<number> {
     const server = createServer();
     const port = await listen(server);
     await once(server.close(), 'close');
-    if (handedOut.has(port)) continue;
-    handedOut.add(port);
+    if (handedOutPorts.has(port)) continue;
+    handedOutPorts.add(port);
     return port;
   }
   throw new Error(`The last ${MAX_ATTEMPTS} free ports had all been handed out before`);

@@ -2,6 +2,7 @@ import { createServer, Server, type AddressInfo } from 'node:net';
 import { expectRejection } from '../expect-rejection.js';
 import { listen } from '../listen.js';
 import { mock } from '../mock.js';
+import { handedOutPorts } from './free-port.js';
 
 /** Replaces the ports that the operating system offers `freePort`, until `mock.restoreAll()`. */
 export function replaceOfferedPorts(replace: (port: number, index: number) => number): void {
@@ -26,6 +27,7 @@ export async function startOnTakenPort(
 ): Promise<string> {
   const holder = createServer((socket) => socket.on('error', () => undefined).unref());
   const taken = await listen(holder);
+  handedOutPorts.delete(taken); // If an earlier server had this port, `freePort` would skip it.
   replaceOfferedPorts((port, index) => (index === portIndex ? taken : port));
   try {
     return (await expectRejection(start().then((server) => server.stop()))).message;
