@@ -173,6 +173,14 @@ describe('keys.md: choose a key', () => {
     controlReceipts: NEVER_CHARGED,
   });
 
+  itChargesOnce("with the authenticated tenant, not the one in the request's body", {
+    first: { user: { tenantId: 'acme' }, body: { tenantId: 'acme', id: 'o-1' } },
+    other: { user: { tenantId: 'globex' } },
+    advised: ({ user, body }) => [user.tenantId, body.id],
+    control: ({ body }) => [body.tenantId, body.id],
+    controlReceipts: NEVER_CHARGED,
+  });
+
   itChargesOnce('instead of the default, if the payload has a timestamp', {
     first: { id: 'o-1', sentAt: 1 },
     retry: { sentAt: 2 },
