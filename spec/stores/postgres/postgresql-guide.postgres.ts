@@ -10,7 +10,7 @@ import { PostgresStore } from '../../../lib/stores/postgres/index.js';
 import { manualClock, withIdempotencyOverrides } from '../../../lib/testing/index.js';
 import { FakeProvider } from '../../support/docs/fake-provider.js';
 import { loadCheckout } from '../../support/docs/load-checkout.js';
-import { guide } from '../../support/docs/pages.js';
+import { findInlineCode, guide } from '../../support/docs/pages.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
 import { expectRejection } from '../../support/expect-rejection.js';
 import { listen } from '../../support/listen.js';
@@ -20,7 +20,7 @@ import { TcpProxy } from '../../support/tcp-proxy.js';
 import { clients } from './clients.js';
 import { createPlace, decline, failAndRetry, insertWithSql, type Finish } from './orders.js';
 import { withPgTransaction } from './pg-transaction.js';
-import { load, TestDatabase, type PgPool } from './test-database.js';
+import { load, TestDatabase, type PgClient, type PgPool } from './test-database.js';
 
 describe('postgresql.md', () => {
   const db = new TestDatabase();
@@ -59,6 +59,85 @@ describe('postgresql.md', () => {
         await db.query('select to_regclass($1) as name', indexes[0].config.name),
       ).to.deep.equal([{ name: indexes[0].config.name }]);
       expect(enableRLS).to.equal(true);
+    });
+  });
+
+  describe('if requests run under a role that all users share', () => {
+    const suffix = randomUUID().slice(0, 8);
+    const [appRole, userRole] = [`app_${suffix}`, `authenticated_${suffix}`];
+    const POOL_SIZE = 10; // The default of pg.
+    let pool: PgPool;
+
+    function giveAccess(role: string): Promise<unknown> {
+      const { code } = guide('postgresql.md').blocks.find((block) =>
+        block.code.includes('app_role'),
+      )!;
+      return db.query(code.replaceAll('app_role', role));
+    }
+
+    const runAsUser = <T>(work: (tx: PgClient) => Promise<T>) =>
+      withPgTransaction(pool, (tx) => tx.query(`set local role ${userRole}`).then(() => work(tx)));
+
+    const readAndDeleteRecords = () =>
+      runAsUser(async (tx) => ({
+        read: (await tx.query('select outcome from idempotency')).rows.length,
+        deleted: (await tx.query('delete from idempotency returning id')).rows.length,
+      }));
+
+    const getRole = async (connection: PgClient) =>
+      (await connection.query('select current_user')).rows[0]!['current_user'];
+
+    async function listPooledRoles(): Promise<unknown[]> {
+      const connections = await Promise.all(
+        Array.from({ length: POOL_SIZE }, () => pool.connect()),
+      );
+      const roles = await Promise.all(connections.map(getRole));
+      for (const connection of connections) connection.release();
+      return [...new Set(roles)];
+    }
+
+    beforeEach(async () => {
+      // The shared role has privileges on every table, so only row-level security stops it.
+      await db.query(`create role ${userRole}; create role ${appRole} in role ${userRole};
+        grant all on idempotency, orders, orders_n_seq to ${userRole}`);
+      pool = db.pool({ options: `-c role=${appRole}` });
+    });
+    afterEach(() =>
+      db.query(`drop owned by ${appRole}, ${userRole}; drop role ${appRole}, ${userRole}`),
+    );
+
+    it('switch to it inside the method, which keeps it from the records and the pool', async () => {
+      await giveAccess(appRole);
+      const rolesOfRuns: unknown[] = [];
+      const place = createPlace(db.store({}, pool), {}, async (tx, id) => {
+        await tx.query(`${findInlineCode('postgresql.md', 'local role')} ${userRole}`);
+        rolesOfRuns.push(await getRole(tx));
+        const n = await insertWithSql(tx, id);
+        if (id === 'declined') await decline();
+        await tx.query(findInlineCode('postgresql.md', 'reset role'));
+        return n;
+      });
+      const ids = Array.from({ length: 3 * POOL_SIZE }, (_, index) => `o-${index}`);
+      const placeAll = () => Promise.all(ids.map((id) => place(id).catch(String)));
+
+      const results = await placeAll();
+      expect(await db.count('%')).to.deep.equal({ orders: ids.length, records: ids.length });
+      expect(await readAndDeleteRecords()).to.deep.equal({ read: 0, deleted: 0 });
+      expect(await placeAll()).to.deep.equal(results);
+      expect(rolesOfRuns).to.deep.equal(ids.map(() => userRole));
+
+      await expectRejection(place('declined')); // This call never resets the role.
+      expect(await listPooledRoles()).to.deep.equal([appRole]);
+    });
+
+    it("control: with a policy for it, a stranger reads and deletes the buyer's record", async () => {
+      await giveAccess(userRole);
+      const place = createPlace(db.store({}, pool));
+      await runAsUser((tx) => place('o-1', { tx }));
+
+      expect(await readAndDeleteRecords()).to.deep.equal({ read: 1, deleted: 1 });
+      await runAsUser((tx) => place('o-1', { tx }));
+      expect(await db.count('o-1')).to.include({ orders: 2 });
     });
   });
 

@@ -24,6 +24,8 @@ export class FakeProvider {
   requests = 0;
   /** The cards that are declined. */
   readonly emptyCards = new Set<string | undefined>([EMPTY_CARD]);
+  /** Like GoCardless's SDK, replays a known key even if its parameters have changed. */
+  ignoresChanges = false;
   private readonly attempts: { reference: string; payment: Payment }[] = [];
   private readonly keys = new Map<string, { parameters: string; charge: Charge | undefined }>();
   private failure: { isProcessed: boolean; fail: Failure } | undefined;
@@ -109,7 +111,9 @@ export class FakeProvider {
   private process(request: ChargeRequest, key?: string): Charge | undefined {
     const parameters = JSON.stringify(request, Object.keys(request).sort());
     const known = key === undefined ? undefined : this.keys.get(key);
-    if (known && known.parameters !== parameters) throw new Error('refused');
+    if (known && known.parameters !== parameters && !this.ignoresChanges) {
+      throw new Error('refused');
+    }
     if (known) return known.charge;
     const id = `ch_${this.charges.length + 1}`;
     const charge = this.emptyCards.has(request.card) ? undefined : { ...request, id };
