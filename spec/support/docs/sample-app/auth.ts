@@ -1,6 +1,8 @@
 const USERS_BY_TOKEN = new Map([
   ['Bearer token-of-ann', { id: 'ann' }],
   ['Bearer token-of-bob', { id: 'bob' }],
+  ['Bearer token-of-acme-7', { id: '7', tenantId: 'acme' }],
+  ['Bearer token-of-globex-7', { id: '7', tenantId: 'globex' }],
 ]);
 
 /** Stands in for the reader's authentication code in the guides. */
