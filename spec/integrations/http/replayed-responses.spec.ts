@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { markReplayed, responseCodec } from '../../../lib/integrations/http/index.js';
 import { makeIdempotent, MemoryStore } from '../../../lib/index.js';
@@ -91,6 +92,15 @@ describe('responseCodec', () => {
     const replay = await responseCodec.decode((await responseCodec.encode(response))!);
 
     expect([...replay.headers.keys()]).to.deep.equal(['content-type']);
+  });
+
+  it('replays a compressed body with its `Content-Encoding`', async () => {
+    const response = new Response(gzipSync('paid'), { headers: { 'Content-Encoding': 'gzip' } });
+
+    const replay = await responseCodec.decode((await responseCodec.encode(response))!);
+
+    expect(replay.headers.get('Content-Encoding')).to.equal('gzip');
+    expect(String(gunzipSync(await replay.arrayBuffer()))).to.equal('paid');
   });
 
   it('leaves one chunk queued for a whole body, and every chunk for a stream', async () => {
