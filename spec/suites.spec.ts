@@ -8,17 +8,30 @@ import { globSync } from 'glob';
 import { scripts } from '../package.json';
 import { createTableVariables } from './stores/dynamodb/endpoints.js';
 import { contributing, root } from './support/docs/pages.js';
+import { START_TIMEOUT_MS } from './support/engines/startup.js';
 import { runCommand } from './support/run-command.js';
 
 interface MochaConfig {
   readonly spec?: string | string[];
   readonly ignore?: string | string[];
+  readonly timeout?: number;
 }
 
 const GENERATED = ['**/node_modules/**', '**/dist/**'];
 
 /** Tests that a spec copies into a scratch project, and runs there with Jest or Vitest. */
 const COPIED_TESTS = ['spec/integrations/nestjs/app/*.test.ts', 'spec/package/programs/*.test.js'];
+
+const SUITES_WITH_SERVERS = [
+  'dynamodb-local',
+  'examples',
+  'frameworks',
+  'lambda',
+  'nestjs',
+  'package',
+  'postgres',
+  'redis',
+] as const;
 
 const read = (file: string): string => readFileSync(path.join(root, file), 'utf8');
 
@@ -34,7 +47,9 @@ function isTestFile(file: string): boolean {
 }
 
 /** Uses another process, because the configuration files read and write environment variables. */
-function loadMochaConfig(file: string): MochaConfig {
+function loadMochaConfig(script: string): MochaConfig {
+  const file = /mocha --config (\S+)/.exec(script)?.[1];
+  if (file === undefined) return JSON.parse(read('.mocharc.json')) as MochaConfig;
   const args = ['-p', `JSON.stringify(require('./${file}'))`];
   const json = execFileSync(process.execPath, args, { cwd: root, env: {}, encoding: 'utf8' });
   return JSON.parse(json) as MochaConfig;
@@ -42,10 +57,7 @@ function loadMochaConfig(file: string): MochaConfig {
 
 /** Lists the files that a package.json script in `folder` names, directly or in a Mocha config. */
 function listFilesOfScript(script: string, folder = '.'): string[] {
-  const configFile = /mocha --config (\S+)/.exec(script)?.[1];
-  const { spec = [], ignore } = configFile
-    ? loadMochaConfig(configFile)
-    : (JSON.parse(read('.mocharc.json')) as MochaConfig);
+  const { spec = [], ignore } = loadMochaConfig(script);
   const named = (script.match(/[^\s"]+\.[jt]s\b/g) ?? []).map((file) =>
     // An example may run its compiled tests.
     path.posix.join(folder, file.replace(/^dist\/(.+)\.js$/, '$1.ts')),
@@ -83,6 +95,15 @@ describe('the suites', function () {
     const listed = contributing.text.match(/(?<=\| `\*)\.\w+\.ts(?=` \|)/g);
 
     expect(listed).to.have.members([...used]);
+  });
+
+  it('outlast the wait for a server, with time to prepare and stop it', () => {
+    for (const suite of SUITES_WITH_SERVERS) {
+      const script = scripts[`test:${suite}`];
+      const timeoutMs = /--timeout (\d+)/.exec(script)?.[1] ?? loadMochaConfig(script).timeout;
+
+      expect(Number(timeoutMs), suite).to.be.at.least(START_TIMEOUT_MS + 10_000);
+    }
   });
 
   it("ignore the caller's table, switches and AWS profile", async () => {

@@ -66,7 +66,8 @@ export async function deploy(scenario: Scenario) {
     chargeMs = CHARGE_MS,
     graceMs = 30_000,
   } = scenario;
-  const [redis, provider] = await Promise.all([startRedisServer(), startProvider(chargeMs)]);
+  const redis = await startRedisServer();
+  const provider = await startProvider(chargeMs);
   const queue = scenario.queue ?? openBullMqQueue(redis.port);
   const settings = { server, rabbitMq, signal, redisPort: redis.port, providerUrl: provider.url };
   const child = spawn(process.execPath, { cwd: __dirname });

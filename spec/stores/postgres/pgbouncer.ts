@@ -1,10 +1,9 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort } from '../../support/engines/free-port.js';
-import { waitForStartup } from '../../support/engines/startup.js';
+import { startInTempFolder, waitForStartup } from '../../support/engines/startup.js';
 
 /** Debian installs PgBouncer outside an ordinary user's PATH. */
 const env = { PATH: `${process.env['PATH']}:/usr/sbin` };
@@ -19,8 +18,12 @@ function disablePreparedStatements(): string {
  * Starts PgBouncer in transaction mode and without prepared statements, in front of a local server
  * that trusts `postgres`.
  */
-export async function startPgBouncer(serverPort: number) {
-  const [folder, port] = [await mkdtemp(join(tmpdir(), 'pgbouncer-')), await freePort()];
+export function startPgBouncer(serverPort: number) {
+  return startInTempFolder('pgbouncer-', (folder) => spawnPgBouncer(folder, serverPort));
+}
+
+async function spawnPgBouncer(folder: string, serverPort: number) {
+  const port = await freePort();
   const configPath = join(folder, 'pgbouncer.ini');
   await chmod(folder, 0o755);
   await writeFile(

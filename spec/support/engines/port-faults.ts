@@ -1,7 +1,7 @@
 import { createServer, Server, type AddressInfo } from 'node:net';
-import { expectRejection } from '../expect-rejection.js';
 import { listen } from '../listen.js';
 import { mock } from '../mock.js';
+import { expectFailedStart, type StartServer } from './failed-start.js';
 import { handedOutPorts } from './free-port.js';
 
 /** Replaces the ports that the operating system offers `freePort`, until `mock.restoreAll()`. */
@@ -21,18 +21,10 @@ export function repeatOfferedPorts(): void {
 }
 
 /** Starts a server while a silent program holds one of its ports. Returns the error's message. */
-export async function startOnTakenPort(
-  start: () => Promise<{ stop(): Promise<void> }>,
-  portIndex = 0,
-): Promise<string> {
+export async function startOnTakenPort(start: StartServer, portIndex = 0): Promise<string> {
   const holder = createServer((socket) => socket.on('error', () => undefined).unref());
   const taken = await listen(holder);
   handedOutPorts.delete(taken); // If an earlier server had this port, `freePort` would skip it.
   replaceOfferedPorts((port, index) => (index === portIndex ? taken : port));
-  try {
-    return (await expectRejection(start().then((server) => server.stop()))).message;
-  } finally {
-    mock.restoreAll();
-    holder.close();
-  }
+  return expectFailedStart(start).finally(() => holder.close());
 }

@@ -2,12 +2,11 @@ import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { chownSync, existsSync, readdirSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from './free-port.js';
-import { waitForStartup } from './startup.js';
+import { startInTempFolder, waitForStartup } from './startup.js';
 
 const DEBIAN_VERSIONS_DIRECTORY = '/usr/lib/postgresql';
 
@@ -37,7 +36,7 @@ export function startPostgresServer(
   const externalUrl = process.env['DATABASE_URL'];
   return externalUrl
     ? createScratchDatabase(externalUrl, settings, encoding)
-    : spawnServer(settings, encoding);
+    : startInTempFolder('postgres-server-', (folder) => spawnServer(folder, settings, encoding));
 }
 
 interface Pool {
@@ -74,10 +73,10 @@ async function createScratchDatabase(
 }
 
 async function spawnServer(
+  folder: string,
   settings: Settings,
   encoding: string | undefined,
 ): Promise<PostgresServer> {
-  const folder = await mkdtemp(join(tmpdir(), 'postgres-server-'));
   const owner = findUnprivilegedUser();
   if (owner !== undefined) chownSync(folder, owner.uid, owner.gid);
   const [data, port] = [join(folder, 'data'), await freePort()];
@@ -100,8 +99,8 @@ async function spawnServer(
   const killAtExit = () => server.kill('SIGQUIT');
   process.once('exit', killAtExit);
   const shutDown = async () => {
-    server.kill('SIGQUIT');
-    await once(server, 'exit');
+    // After a failed restart, the server has already exited.
+    if (server.kill('SIGQUIT')) await once(server, 'exit');
   };
   await waitUntilReady(server);
   return {

@@ -1,10 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort } from './free-port.js';
-import { waitForStartup } from './startup.js';
+import { startInTempFolder, waitForStartup } from './startup.js';
 
 /** Debian's `rabbitmq-server` command is a wrapper that runs this script as another user. */
 const SERVER = process.env['RABBITMQ_SERVER'] ?? '/usr/lib/rabbitmq/bin/rabbitmq-server';
@@ -27,8 +26,11 @@ export interface RabbitMqServer {
 }
 
 /** Set `RABBITMQ_SERVER` to the path of another installation's `rabbitmq-server` script. */
-export async function startRabbitMqServer(): Promise<RabbitMqServer> {
-  const folder = await mkdtemp(join(tmpdir(), 'rabbitmq-server-'));
+export function startRabbitMqServer(): Promise<RabbitMqServer> {
+  return startInTempFolder('rabbitmq-server-', spawnServer);
+}
+
+async function spawnServer(folder: string): Promise<RabbitMqServer> {
   const [port, epmdPort, nodePort] = await Promise.all([freePort(), freePort(), freePort()]);
   await writeFile(join(folder, 'rabbitmq.conf'), `listeners.tcp.1 = 127.0.0.1:${String(port)}\n`);
   const env = {

@@ -1,10 +1,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort } from './free-port.js';
-import { waitForStartup } from './startup.js';
+import { startInTempFolder, waitForStartup } from './startup.js';
 
 /** A temporary `redis-server` process with its own port and data directory. */
 export interface RedisServer {
@@ -25,11 +24,18 @@ export interface RedisServer {
  *
  * @param config Additional directives, such as `{ appendonly: 'yes' }`.
  */
-export async function startRedisServer(
+export function startRedisServer(
   config: Readonly<Record<string, string>> = {},
   { isSentinel = false } = {},
 ): Promise<RedisServer> {
-  const folder = await mkdtemp(join(tmpdir(), 'redis-server-'));
+  return startInTempFolder('redis-server-', (folder) => spawnServer(folder, config, isSentinel));
+}
+
+async function spawnServer(
+  folder: string,
+  config: Readonly<Record<string, string>>,
+  isSentinel: boolean,
+): Promise<RedisServer> {
   const port = await freePort();
   const directives = {
     port: String(port),
@@ -55,11 +61,7 @@ export async function startRedisServer(
     await waitForStartup('redis-server', server, /Ready to accept connections|Sentinel ID is/);
   };
   const kill = async (): Promise<void> => {
-    if (server === undefined) return;
-    const exited = once(server, 'exit');
-    server.kill('SIGKILL');
-    await exited;
-    server = undefined;
+    if (server?.kill('SIGKILL')) await once(server, 'exit');
   };
 
   await start();

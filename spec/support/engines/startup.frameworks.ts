@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { itStopsHungServer } from './failed-start.js';
 import { startOnTakenPort } from './port-faults.js';
 import { startRabbitMqServer } from './rabbitmq-server.js';
 
@@ -12,4 +13,6 @@ describe('starting RabbitMQ', function () {
       expect(message).to.match(/exited.*(in use|eaddrinuse)/s);
     });
   }
+
+  itStopsHungServer(startRabbitMqServer);
 });

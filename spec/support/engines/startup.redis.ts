@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { ClusterHarness, send } from '../../stores/redis/cluster-harness.js';
 import { mock } from '../mock.js';
+import { itStopsHungServer } from './failed-start.js';
 import { repeatOfferedPorts, startOnTakenPort } from './port-faults.js';
 import { startRedisServer } from './redis-server.js';
 
@@ -8,6 +9,8 @@ describe('starting Redis', () => {
   it('reports a port that is taken', async () => {
     expect(await startOnTakenPort(startRedisServer)).to.match(/exited.*already in use/s);
   });
+
+  itStopsHungServer(startRedisServer);
 
   describe('if the system offers each port twice', () => {
     before(repeatOfferedPorts);
