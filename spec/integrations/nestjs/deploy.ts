@@ -16,6 +16,7 @@ import { RedisStore, type RedisStoreOptions } from '../../../lib/stores/redis/in
 import type { PgPool } from '../../stores/postgres/test-database.js';
 import { startPostgresServer } from '../../support/engines/postgres-server.js';
 import { startRedisServer } from '../../support/engines/redis-server.js';
+import { startGroup, type OnStop } from '../../support/engines/startup.js';
 import { buildProject, type Version } from './projects.js';
 
 const DEFAULT_GRACE_PERIOD_MS = 10_000;
@@ -98,15 +99,24 @@ async function bundleServer(version: Version, outfile: string): Promise<void> {
 }
 
 /** Starts the databases that all servers of one NestJS version share. */
-export async function startPlatform(version: Version) {
+export function startPlatform(version: Version) {
+  return startGroup((onStop) => setUpPlatform(version, onStop));
+}
+
+async function setUpPlatform(version: Version, onStop: OnStop) {
   const folder = await mkdtemp(path.join(tmpdir(), 'nestjs-shutdown-'));
+  onStop(() => rm(folder, { recursive: true }));
   const program = path.join(folder, 'server.cjs');
   await bundleServer(version, program);
   const postgres = await startPostgresServer({ max_connections: '400' });
+  onStop(() => postgres.stop());
   const redisServer = await startRedisServer();
+  onStop(() => redisServer.stop());
   const connection = { host: '127.0.0.1', port: redisServer.port };
   const pool = new (load('pg').Pool)({ connectionString: postgres.url });
+  onStop(() => pool.end());
   const redis = new (load('ioredis').Redis)(connection);
+  onStop(() => redis.quit());
   await pool.query(idempotencyTableSql());
   const stores = {
     pg: new PostgresStore({ client: pool }),
@@ -154,12 +164,7 @@ export async function startPlatform(version: Version) {
     return { charged: charged.length, repeated, killed, failed, neededSigkill };
   }
 
-  async function stop(): Promise<void> {
-    await Promise.all([pool.end(), redis.quit()]);
-    await Promise.all([postgres.stop(), redisServer.stop(), rm(folder, { recursive: true })]);
-  }
-
-  return { deploy, stop };
+  return { deploy };
 }
 
 class Server {

@@ -64,7 +64,8 @@ describe('docker stop', () => {
   const starts: (() => Promise<Outcome>)[] = [];
 
   before('run all rows side by side', async () => {
-    await Promise.all(VERSIONS.map(async (each) => platforms.set(each, await startPlatform(each))));
+    // In turn, because `after` would miss one that is still starting when another fails.
+    for (const version of VERSIONS) platforms.set(version, await startPlatform(version));
     // Each test reports its own row's failure.
     await Promise.allSettled(starts.map((start) => start()));
   });

@@ -1,8 +1,21 @@
 import { startRedisServer, type RedisServer } from '../../support/engines/redis-server.js';
+import { startGroup } from '../../support/engines/startup.js';
 import type { ConnectOptions } from './clients.js';
 import { send, waitForReplication, waitForReply } from './cluster-harness.js';
 
 const GROUP = 'orders';
+
+export function startSentinelGroup() {
+  return startGroup(async (onStop) => {
+    const primary = await startRedisServer({ 'repl-diskless-sync-delay': '0' });
+    onStop(() => primary.stop());
+    const replica = await startRedisServer();
+    onStop(() => replica.stop());
+    const sentinel = await startRedisServer({}, { isSentinel: true });
+    onStop(() => sentinel.stop());
+    return { primary, replica, sentinel };
+  });
+}
 
 /** Provides a primary, a replica and a Sentinel with default timeouts for the enclosing suite. */
 export class SentinelHarness {
@@ -11,18 +24,16 @@ export class SentinelHarness {
   private sentinel!: RedisServer;
 
   constructor() {
+    let stop: (() => Promise<void>) | undefined;
     before('start Sentinel', async () => {
-      this.primary = await startRedisServer({ 'repl-diskless-sync-delay': '0' });
-      this.replica = await startRedisServer();
-      this.sentinel = await startRedisServer({}, { isSentinel: true });
+      const group = await startSentinelGroup();
+      ({ primary: this.primary, replica: this.replica, sentinel: this.sentinel, stop } = group);
       await send(this.replica, `REPLICAOF 127.0.0.1 ${this.primary.port}`);
       await waitForReply(this.replica, 'INFO replication', 'master_link_status:up');
       await send(this.sentinel, `SENTINEL MONITOR ${GROUP} 127.0.0.1 ${this.primary.port} 1`);
       await waitForReply(this.sentinel, `SENTINEL REPLICAS ${GROUP}`, 'master-link-status,ok');
     });
-    after('stop Sentinel', () =>
-      Promise.all([this.sentinel, this.replica, this.primary].map((server) => server.stop())),
-    );
+    after('stop Sentinel', () => stop?.());
   }
 
   get address(): ConnectOptions {

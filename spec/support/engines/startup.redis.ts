@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { ClusterHarness, send } from '../../stores/redis/cluster-harness.js';
+import { startSentinelGroup } from '../../stores/redis/sentinel-harness.js';
 import { mock } from '../mock.js';
 import { itStopsHungServer } from './failed-start.js';
 import { repeatOfferedPorts, startOnTakenPort } from './port-faults.js';
@@ -11,6 +12,10 @@ describe('starting Redis', () => {
   });
 
   itStopsHungServer(startRedisServer);
+
+  it('stops the primary and the replica if their Sentinel fails', async () => {
+    expect(await startOnTakenPort(startSentinelGroup, 2)).to.match(/exited.*already in use/s);
+  });
 
   describe('if the system offers each port twice', () => {
     before(repeatOfferedPorts);

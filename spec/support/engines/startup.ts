@@ -24,6 +24,22 @@ export async function startInTempFolder<Server>(
   }
 }
 
+export type OnStop = (cleanup: () => unknown) => void;
+
+/** Starts several servers. Their cleanups run in reverse on `stop()`, or at once if `start` fails. */
+export async function startGroup<Group>(start: (onStop: OnStop) => Promise<Group>) {
+  const cleanups: (() => unknown)[] = [];
+  async function stop(): Promise<void> {
+    for (const cleanup of cleanups) await cleanup();
+  }
+  try {
+    return { ...(await start((cleanup) => cleanups.unshift(cleanup))), stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
 /**
  * Waits for a server that was just spawned with piped output. If it exits or does not start in
  * time, it is stopped, and the error contains its last output.
