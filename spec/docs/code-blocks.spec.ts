@@ -16,7 +16,7 @@ import {
 import type { Checkout } from '../support/docs/load-checkout.js';
 import { guides, readme, root } from '../support/docs/pages.js';
 import { runExample } from '../support/docs/run-example.js';
-import { runEditedExample, type Edit } from '../support/docs/run-guide-example.js';
+import { runEditedExample, runGuideExample, type Edit } from '../support/docs/run-guide-example.js';
 import type { Order } from '../support/docs/sample-app/orders.js';
 import { listProtectedMethods } from '../support/docs/syntax.js';
 
@@ -35,6 +35,14 @@ describe('the examples in the README and the guides', () => {
     const untested = examples.filter(({ code }) => findSuite(code) === undefined);
 
     expect(untested.map(({ location }) => location)).to.deep.equal([]);
+  });
+});
+
+describe('an edit that no longer matches its guide', () => {
+  it('names the guide and the missing text, and says what to do', async () => {
+    const run = runGuideExample('keys.md', '// owned-order.ts', { edits: [['const gone', '']] });
+
+    await rejects(run, /`const gone`.* lib\/docs\/keys\.md:\d+ .*Update the edit/);
   });
 });
 
@@ -82,8 +90,11 @@ describe('the examples that use `downstreamKey` or `recover`', () => {
 
 describe('README.md: the downstream key', () => {
   async function start(...edits: Edit[]) {
-    const { code } = readme.blocks.find((block) => block.code.includes('downstreamKey'))!;
-    const example = await runEditedExample<{ Checkout: new () => Checkout }>(code, { edits });
+    const { code, location } = readme.blocks.find((block) => block.code.includes('downstreamKey'))!;
+    const example = await runEditedExample<{ Checkout: new () => Checkout }>(code, {
+      edits,
+      location,
+    });
     const checkout = new example.Checkout();
     return (order: Order) => checkout.pay(order);
   }

@@ -7,10 +7,10 @@ export async function runDocstringExample<Constants>(
   fileName: string,
   options?: EditedExampleOptions,
 ): Promise<Constants> {
-  const { code } = docstringExamples.find(({ location }) =>
-    path.basename(location).startsWith(`${fileName}:`),
+  const { code, location } = docstringExamples.find((example) =>
+    path.basename(example.location).startsWith(`${fileName}:`),
   )!;
   const names = code.match(/(?<=\bconst )\w+/g)!.join();
   const module = code.replace(/\}$/, `return { ${names} }; } export default await example();`);
-  return (await runEditedExample<{ default: Constants }>(module, options)).default;
+  return (await runEditedExample<{ default: Constants }>(module, { ...options, location })).default;
 }

@@ -10,6 +10,8 @@ export type Edit = readonly [from: string | RegExp, to: string];
 export interface EditedExampleOptions extends Partial<ExampleEnvironment> {
   /** Each edit applies to the block and to the blocks that it imports, and must change one. */
   readonly edits?: readonly Edit[];
+  /** Where the code comes from, for the error about an edit that no longer matches. */
+  readonly location?: string;
 }
 
 /** Runs the only block of a guide that contains `marker`, and returns its exports. */
@@ -19,19 +21,29 @@ export async function runGuideExample<Exports>(
   options?: EditedExampleOptions,
 ): Promise<Exports> {
   const blocks = guide(page).blocks.filter(({ code }) => code.includes(marker));
-  expect(blocks, `blocks with ${marker}`).to.have.length(1);
-  return runEditedExample(blocks[0]!.code, options);
+  expect(blocks, `blocks of ${page} with ${marker}`).to.have.length(1);
+  const { code, location } = blocks[0]!;
+  return runEditedExample(code, { ...options, location });
 }
 
 export async function runEditedExample<Exports>(
   code: string,
-  { edits = [], load = (name) => import(name), ...environment }: EditedExampleOptions = {},
+  {
+    edits = [],
+    location = 'the example',
+    load = (name) => import(name),
+    ...environment
+  }: EditedExampleOptions = {},
 ): Promise<Exports> {
   const files = new Map([['', code], ...listImportedExamples(code)]);
   for (const [from, to] of edits) {
-    const before = [...files.values()];
+    if ([...files.values()].every((source) => source.replace(from, to) === source)) {
+      throw new Error(
+        `An edit found no \`${String(from)}\` to change in ${location} or the blocks that it imports. ` +
+          'Update the edit in the spec to match that code.',
+      );
+    }
     for (const [name, source] of files) files.set(name, source.replace(from, to));
-    expect([...files.values()], `the edit of ${String(from)}`).not.to.deep.equal(before);
   }
   // The last of two `ttl` options silently wins, so the spec could pass without its edit.
   expect([...files.values()].flatMap(listRepeatedProperties), 'repeated properties').to.eql([]);
