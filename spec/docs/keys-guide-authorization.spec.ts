@@ -1,192 +1,256 @@
+import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
-import { configureIdempotency, MemoryStore } from '../../lib/index.js';
+import {
+  configureIdempotency,
+  currentExecution,
+  makeIdempotent,
+  MemoryStore,
+} from '../../lib/index.js';
 import { describeLateDuplicate, describeProviderTimeout } from '../support/docs/charging-recipe.js';
 import { FakeProvider } from '../support/docs/fake-provider.js';
 import { findInlineCode } from '../support/docs/pages.js';
 import { settle } from '../support/docs/receipts.js';
 import { runGuideExample, type Edit } from '../support/docs/run-guide-example.js';
-import type { Order } from '../support/docs/sample-app/orders.js';
+import { payments, type Order } from '../support/docs/sample-app/orders.js';
 import { orders } from '../support/docs/sample-app/saved-orders.js';
 import { mock } from '../support/mock.js';
 
-type Call = readonly [userId: string, orderId: string, teamId?: string];
+interface Call {
+  readonly userId: string;
+  readonly teamId: string;
+  readonly orderId: string;
+}
+type Pay = (call: Call) => Promise<string>;
+type Key = (call: Call) => string | string[];
 
 const ORDER_ID = '3f2b8c1e-7a4d-4e6f-9b0a-5c1d2e3f4a5b';
-const BUYER: Call = ['ann', ORDER_ID, 'acme'];
-const RESPELLED: Call = ['ann', ORDER_ID.toUpperCase()];
-const COLLEAGUE: Call = ['amy', ORDER_ID, 'acme'];
-const STRANGER: Call = ['bob', ORDER_ID, 'globex'];
+const BUYER: Call = { userId: 'ann', teamId: 'acme', orderId: ORDER_ID };
+const RESPELLED = { ...BUYER, orderId: ORDER_ID.toUpperCase() };
+const COLLEAGUE = { ...BUYER, userId: 'amy' };
+const STRANGER = { ...BUYER, userId: 'bob', teamId: 'globex' };
 const NOT_FOUND = 'Order not found';
 
-/** Moves the lookup and the owner's check into the decorated method. */
-const checkInside = (key: string): Edit[] => [
-  [/(const order =.*?)(return this.*)(return payments)/s, '$2$1$3'],
-  [/(?<=pay|this\.charge|async charge)\(.*?\)/g, '(userId, orderId, teamId)'],
-  ['(order) => order.id', `(userId, orderId, teamId) => ${key}`],
-];
-const beforeCall = (code: string): Edit => ['return this', `${code}; $&`];
-const beforeCharge = (code: string): Edit => ['return payments', `${code}; $&`];
-const afterCharge = (code: string): Edit => [
-  /return (payments.*)/,
-  `const receipt = await $1 ${code}; return receipt;`,
-];
+/** The guide's `[userId, orderId]`. */
+const byUserAndOrder: Key = runInThisContext(
+  `({ userId, orderId }) => ${findInlineCode('keys.md', 'userId,')}`,
+);
+const byTeamAndOrder: Key = (call) => byUserAndOrder({ ...call, userId: call.teamId });
+const byOrder: Key = ({ orderId }) => orderId;
 
-const ROW_KEY = findInlineCode('keys.md', 'userId,');
-const TEAM_KEY = ROW_KEY.replace('userId', 'teamId');
-const DELETE_CART = afterCharge('order.isDeleted = true');
-const USE_COUPON = afterCharge('order.isCouponUsed = true');
-const CHECK_COUPON = "if (order.isCouponUsed) throw new Error('Invalid coupon')";
-const CHECK_SPELLING = `if (!/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(orderId))
-  throw new Error('Invalid ID')`;
-const CHECK_MEMBERSHIP = `const members = { acme: ['ann', 'amy'], globex: ['bob'] };
-  if (!members[teamId].includes(userId)) throw new Error('Not a member')`;
+const protect = (pay: Pay, key: Key): Pay => makeIdempotent(pay, { namespace: 'pay', key });
 
-const shareWithTeam = (key: string, placeCheck = beforeCall): Edit[] => [
-  ...checkInside(key),
-  ['order.userId !== userId', 'order.teamId !== teamId'],
-  placeCheck(CHECK_MEMBERSHIP),
-  DELETE_CART,
-];
-
-interface Variant {
-  readonly edits: readonly Edit[];
-  readonly answers: readonly string[];
-  readonly charges: number;
+/** Loads owned-order.ts, which checks the owner and then calls a method keyed by the row's ID. */
+async function loadRecipe(...edits: Edit[]): Promise<Pay> {
+  const { Checkout } = await runGuideExample<{
+    Checkout: new () => { pay(userId: string, orderId: string): Promise<string> };
+  }>('keys.md', '// owned-order.ts', { edits });
+  return ({ userId, orderId }) => new Checkout().pay(userId, orderId);
 }
 
-const SCENARIOS: Record<string, { calls: readonly Call[]; advised: Variant; control: Variant }> = {
-  'check the owner first, or a stranger gets the receipt': {
-    calls: [BUYER, STRANGER, BUYER],
-    advised: { edits: [], answers: ['ch_1', NOT_FOUND, 'ch_1'], charges: 1 },
-    control: { edits: checkInside('orderId'), answers: ['ch_1', 'ch_1', 'ch_1'], charges: 1 },
-  },
-  "check the owner first, or the buyer gets a stranger's refusal": {
-    calls: [STRANGER, BUYER],
-    advised: { edits: [], answers: [NOT_FOUND, 'ch_1'], charges: 1 },
-    control: {
-      edits: [...checkInside('orderId'), ['throw new Error', 'return ']],
-      answers: [NOT_FOUND, NOT_FOUND],
-      charges: 0,
-    },
-  },
-  "use the row's ID, or each spelling of a UUID is charged": {
-    calls: [BUYER, RESPELLED],
-    advised: { edits: [], answers: ['ch_1', 'ch_1'], charges: 1 },
-    control: {
-      edits: [['this.charge(order)', 'this.charge({ ...order, id: orderId })']],
-      answers: ['ch_1', 'ch_2'],
-      charges: 2,
-    },
-  },
-  'put the user in the key and check inside, if the method deletes the cart': {
-    calls: [STRANGER, BUYER, BUYER, STRANGER],
-    advised: {
-      edits: [...checkInside(ROW_KEY), DELETE_CART],
-      answers: [NOT_FOUND, 'ch_1', 'ch_1', NOT_FOUND],
-      charges: 1,
-    },
-    control: {
-      edits: [DELETE_CART],
-      answers: [NOT_FOUND, 'ch_1', NOT_FOUND, NOT_FOUND],
-      charges: 1,
-    },
-  },
-  'check the membership first, or a stranger who names the team gets its receipt': {
-    calls: [STRANGER, BUYER, COLLEAGUE, ['bob', ORDER_ID, 'acme']],
-    advised: {
-      edits: shareWithTeam(TEAM_KEY),
-      answers: [NOT_FOUND, 'ch_1', 'ch_1', 'Not a member'],
-      charges: 1,
-    },
-    control: {
-      edits: shareWithTeam(TEAM_KEY, beforeCharge),
-      answers: [NOT_FOUND, 'ch_1', 'ch_1', 'ch_1'],
-      charges: 1,
-    },
-  },
-  'check a coupon inside the method that uses it up': {
-    calls: [BUYER, BUYER],
-    advised: {
-      edits: [beforeCharge(CHECK_COUPON), USE_COUPON],
-      answers: ['ch_1', 'ch_1'],
-      charges: 1,
-    },
-    control: {
-      edits: [beforeCall(CHECK_COUPON), USE_COUPON],
-      answers: ['ch_1', 'Invalid coupon'],
-      charges: 1,
-    },
-  },
-};
-
-/** Returns the recipe's `pay`. Every order exists until it is deleted, and belongs to the buyer. */
-async function loadPay(edits: readonly Edit[]) {
-  const rows: Record<string, Record<string, unknown>> = {};
-  mock.method(orders, 'get', async (spelling: string) => {
-    const id = spelling.toLowerCase(); // As in PostgreSQL's `uuid` type.
-    const row = (rows[id] ??= { id, amount: 500, userId: 'ann', teamId: 'acme' });
-    if (row['isDeleted']) throw new Error(NOT_FOUND);
-    return row;
-  });
-  const { Checkout } = await runGuideExample<{
-    Checkout: new () => { pay(...call: Call): Promise<string> };
-  }>('keys.md', '// owned-order.ts', { edits });
-  return (call: Call) => settle(new Checkout().pay(...call));
+/** Makes one call after another. Returns each one's receipt or error message. */
+async function send(pay: Pay, ...calls: Call[]): Promise<unknown[]> {
+  const answers = [];
+  for (const call of calls) answers.push(await settle(pay(call)));
+  return answers;
 }
 
 describe('keys.md: authorization', () => {
-  let restore: (() => void) | undefined;
+  let provider: FakeProvider;
+  let deletedIds: Set<string>;
+  let restore: () => void;
+
+  /** Every order exists until it is deleted, and belongs to the buyer. */
+  async function getOrder(spelling: string) {
+    const id = spelling.toLowerCase(); // As in PostgreSQL's `uuid` type.
+    if (deletedIds.has(id)) throw new Error(NOT_FOUND);
+    return { id, amount: 500, userId: BUYER.userId, teamId: BUYER.teamId };
+  }
+
+  beforeEach(() => {
+    provider = new FakeProvider().install();
+    deletedIds = new Set();
+    mock.method(orders, 'get', getOrder);
+    restore = configureIdempotency({ store: new MemoryStore() });
+  });
   afterEach(() => {
-    restore?.();
+    restore();
     mock.restoreAll();
   });
 
-  async function deploy(edits: readonly Edit[]) {
-    restore?.();
-    restore = configureIdempotency({ store: new MemoryStore() });
-    return { provider: new FakeProvider().install(), pay: await loadPay(edits) };
-  }
+  describe('owned-order.ts', () => {
+    it('refuses a stranger after the buyer has paid', async () => {
+      const pay = await loadRecipe();
 
-  for (const [advice, { calls, ...variants }] of Object.entries(SCENARIOS)) {
-    it(advice, async () => {
-      for (const [name, { edits, ...expected }] of Object.entries(variants)) {
-        const { provider, pay } = await deploy(edits);
-        const answers = [];
-        for (const call of calls) answers.push(await pay(call));
-
-        expect({ answers, charges: provider.charges.length }, name).to.deep.equal(expected);
-      }
+      expect(await send(pay, BUYER, STRANGER, BUYER)).to.eql(['ch_1', NOT_FOUND, 'ch_1']);
+      expect(provider.charges).to.have.length(1);
     });
-  }
 
-  it("put the team in the key, or two colleagues both pay for their team's cart", async () => {
-    async function countCharges(key: string): Promise<number> {
-      const { provider, pay } = await deploy(shareWithTeam(key));
-      await Promise.all([BUYER, COLLEAGUE].map(pay));
-      return provider.charges.length;
+    it('lets the buyer pay after a stranger has tried', async () => {
+      expect(await send(await loadRecipe(), STRANGER, BUYER)).to.eql([NOT_FOUND, 'ch_1']);
+      expect(provider.charges).to.have.length(1);
+    });
+
+    it('charges once for two spellings of a UUID', async () => {
+      expect(await send(await loadRecipe(), BUYER, RESPELLED)).to.eql(['ch_1', 'ch_1']);
+      expect(provider.charges).to.have.length(1);
+    });
+
+    it("control: charges each spelling with the client's ID as the key", async () => {
+      const pay = await loadRecipe([
+        'this.charge(order)',
+        'this.charge({ ...order, id: orderId })',
+      ]);
+
+      expect(await send(pay, BUYER, RESPELLED)).to.eql(['ch_1', 'ch_2']);
+      expect(provider.charges).to.have.length(2);
+    });
+
+    async function startOrders(...edits: Edit[]) {
+      const pay = await loadRecipe(...edits);
+      return ({ id }: Order) => pay({ ...BUYER, orderId: id });
     }
 
-    expect(await countCharges(TEAM_KEY)).to.equal(1);
-    expect(await countCharges(ROW_KEY), 'control').to.equal(2);
+    describeProviderTimeout(startOrders);
+    describeLateDuplicate(startOrders, 25);
   });
 
-  it("accept only one spelling of an ID, if the key has the client's", async () => {
-    async function retryTimeout(...edits: Edit[]) {
-      const { provider, pay } = await deploy([...checkInside(ROW_KEY), DELETE_CART, ...edits]);
+  describe("control: the owner's check inside the method, with the order's ID as the key", () => {
+    async function checkAndCharge({ userId, orderId }: Call): Promise<string> {
+      const order = await getOrder(orderId);
+      if (order.userId !== userId) return NOT_FOUND; // Unlike an error, a result is stored.
+      return payments.charge(order);
+    }
+
+    it("gives a stranger the buyer's receipt", async () => {
+      const pay = protect(checkAndCharge, byOrder);
+
+      expect(await send(pay, BUYER, STRANGER, BUYER)).to.eql(['ch_1', 'ch_1', 'ch_1']);
+      expect(provider.charges).to.have.length(1);
+    });
+
+    it("gives the buyer a stranger's refusal", async () => {
+      const pay = protect(checkAndCharge, byOrder);
+
+      expect(await send(pay, STRANGER, BUYER)).to.eql([NOT_FOUND, NOT_FOUND]);
+      expect(provider.charges).to.have.length(0);
+    });
+  });
+
+  describe('an "already paid" check', () => {
+    const charge: Pay = async ({ orderId }) => payments.charge(await getOrder(orderId));
+
+    function refuseIfPaid(next: Pay): Pay {
+      return async (call) => {
+        if (provider.find({ reference: call.orderId })) throw new Error('Already paid');
+        return next(call);
+      };
+    }
+
+    it('lets a retry get its receipt if it is inside the method', async () => {
+      const pay = protect(refuseIfPaid(charge), byOrder);
+
+      expect(await send(pay, BUYER, BUYER)).to.eql(['ch_1', 'ch_1']);
+      expect(provider.charges).to.have.length(1);
+    });
+
+    it('control: rejects the retry if it is outside', async () => {
+      const pay = refuseIfPaid(protect(charge, byOrder));
+
+      expect(await send(pay, BUYER, BUYER)).to.eql(['ch_1', 'Already paid']);
+      expect(provider.charges).to.have.length(1);
+    });
+  });
+
+  describe('a method that deletes the row', () => {
+    async function payAndDelete(call: Call, owner: 'userId' | 'teamId'): Promise<string> {
+      const idempotencyKey = currentExecution().downstreamKey('charge');
+      const order = await getOrder(call.orderId);
+      if (order[owner] !== call[owner]) throw new Error(NOT_FOUND);
+      const receipt = await payments.charge(order, { idempotencyKey });
+      deletedIds.add(order.id);
+      return receipt;
+    }
+    const payOwnCart: Pay = (call) => payAndDelete(call, 'userId');
+    const payTeamCart: Pay = (call) => payAndDelete(call, 'teamId');
+
+    it('replays only to the buyer, with the user in the key and the check inside', async () => {
+      const pay = protect(payOwnCart, byUserAndOrder);
+
+      expect(await send(pay, STRANGER, BUYER)).to.eql([NOT_FOUND, 'ch_1']);
+      expect(await send(pay, BUYER, STRANGER)).to.eql(['ch_1', NOT_FOUND]);
+      expect(provider.charges).to.have.length(1);
+    });
+
+    it("control: owned-order.ts, which checks first, refuses the buyer's retry", async () => {
+      const pay = await loadRecipe();
+
+      expect(await send(pay, STRANGER, BUYER)).to.eql([NOT_FOUND, 'ch_1']);
+      deletedIds.add(ORDER_ID);
+      expect(await send(pay, BUYER, STRANGER)).to.eql([NOT_FOUND, NOT_FOUND]);
+      expect(provider.charges).to.have.length(1);
+    });
+
+    it('charges once after a timeout if it accepts only lowercase UUIDs', async () => {
+      const payOnce = protect(payOwnCart, byUserAndOrder);
+      async function pay(call: Call): Promise<string> {
+        const isLowercaseUuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(call.orderId);
+        if (!isLowercaseUuid) throw new Error('Invalid ID');
+        return payOnce(call);
+      }
       provider.loseNextResponse();
-      for (const call of [BUYER, RESPELLED]) await pay(call);
-      return { answer: await pay(BUYER), charges: provider.charges.length };
-    }
 
-    expect(await retryTimeout(beforeCall(CHECK_SPELLING))).to.eql({ answer: 'ch_1', charges: 1 });
-    expect(await retryTimeout(), 'control').to.eql({ answer: NOT_FOUND, charges: 2 });
+      expect(await send(pay, BUYER, RESPELLED, BUYER)).to.eql(['timeout', 'Invalid ID', 'ch_1']);
+      expect(provider.charges).to.have.length(1);
+    });
+
+    it('control: charges twice if it accepts another spelling', async () => {
+      const pay = protect(payOwnCart, byUserAndOrder);
+      provider.loseNextResponse();
+
+      expect(await send(pay, BUYER, RESPELLED, BUYER)).to.eql(['timeout', 'ch_2', NOT_FOUND]);
+      expect(provider.charges).to.have.length(2);
+    });
+
+    describe('if a team shares the row', () => {
+      const MEMBERS: Record<string, string[]> = { acme: ['ann', 'amy'], globex: ['bob'] };
+      const IMPOSTOR = { ...STRANGER, teamId: BUYER.teamId };
+
+      function requireMembership(next: Pay): Pay {
+        return async (call) => {
+          if (!MEMBERS[call.teamId]!.includes(call.userId)) throw new Error('Not a member');
+          return next(call);
+        };
+      }
+
+      it('replays only to members, with the membership checked before the call', async () => {
+        const pay = requireMembership(protect(payTeamCart, byTeamAndOrder));
+
+        expect(await send(pay, STRANGER, BUYER, COLLEAGUE)).to.eql([NOT_FOUND, 'ch_1', 'ch_1']);
+        expect(await send(pay, IMPOSTOR)).to.eql(['Not a member']);
+        expect(provider.charges).to.have.length(1);
+      });
+
+      it('control: replays to a stranger who names the team, with that check inside', async () => {
+        const pay = protect(requireMembership(payTeamCart), byTeamAndOrder);
+
+        expect(await send(pay, STRANGER, BUYER, COLLEAGUE)).to.eql([NOT_FOUND, 'ch_1', 'ch_1']);
+        expect(await send(pay, IMPOSTOR)).to.eql(['ch_1']);
+        expect(provider.charges).to.have.length(1);
+      });
+
+      it('charges once if two colleagues pay at once, with the team in the key', async () => {
+        const pay = requireMembership(protect(payTeamCart, byTeamAndOrder));
+        await Promise.allSettled([pay(BUYER), pay(COLLEAGUE)]);
+
+        expect(provider.charges).to.have.length(1);
+      });
+
+      it('control: charges both with the user in the key', async () => {
+        const pay = requireMembership(protect(payTeamCart, byUserAndOrder));
+        await Promise.allSettled([pay(BUYER), pay(COLLEAGUE)]);
+
+        expect(provider.charges).to.have.length(2);
+      });
+    });
   });
-
-  async function startOrders(...edits: Edit[]) {
-    const pay = await loadPay(edits);
-    return ({ id }: Order) => pay(['ann', id]);
-  }
-
-  describeProviderTimeout(startOrders);
-  describeLateDuplicate(startOrders, 25);
 });
