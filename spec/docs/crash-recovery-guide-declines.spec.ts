@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { EMPTY_CARD, PENDING_CARD, type Payment } from '../support/docs/fake-provider.js';
-import type { Edit } from '../support/docs/run-guide-example.js';
-import { provider } from '../support/docs/sample-app/provider.js';
+import { CardDeclined, payments, type Order } from '../support/docs/sample-app/orders.js';
+import { provider, type ChargeRequest } from '../support/docs/sample-app/provider.js';
 import { ORDER, Shop } from '../support/docs/shop.js';
 import { mock } from '../support/mock.js';
 
@@ -17,27 +17,28 @@ const ADVICE = {
 
 type Example = 'another-card' | 'charge-and-insert';
 
-/** Adapts an example to an SDK that returns declines. A control passes the advice that it ignores. */
+/** Runs an example on an SDK that returns declines. A control passes the advice that it ignores. */
 async function openShop(example: Example, ignored: Partial<typeof ADVICE> = {}): Promise<Shop> {
   const reader = { ...ADVICE, ...ignored };
-  const hasFailed = reader.returnsPending ? '!payment.success' : "payment.status !== 'succeeded'";
-  const isDeclined = reader.needsProofOfDecline ? "payment.status === 'declined'" : hasFailed;
-  const check = `
-    if (${isDeclined}) throw new CardDeclined(payment.status);
-    if (${hasFailed}) throw new Error(payment.status);`;
-  const checkPayment = `const payment = await $1; ${reader.throwsFailures ? check : ''}`;
-  const edits: Record<Example, Edit[]> = {
-    'another-card': [
-      [/return await (payments\.charge.*?\}\));/s, `${checkPayment} return payment.id;`],
-    ],
-    'charge-and-insert': [
-      [/return (provider\.createCharge.*?\}\));/s, `${checkPayment} return payment;`],
-      ['import type { Order }', 'import { CardDeclined, type Order }'],
-    ],
-  };
+  function check(payment: Payment): Payment {
+    if (!reader.throwsFailures) return payment;
+    const hasFailed = reader.returnsPending ? !payment.success : payment.status !== 'succeeded';
+    const isDeclined = reader.needsProofOfDecline ? payment.status === 'declined' : hasFailed;
+    if (isDeclined) throw new CardDeclined(payment.status);
+    if (hasFailed) throw new Error(payment.status);
+    return payment;
+  }
 
-  const shop = await Shop.open(example, ...edits[example]);
-  shop.provider.returnDeclines();
+  const shop = await Shop.open(example);
+  const chargeAndCheck = async (request: ChargeRequest, key?: string) =>
+    check(await shop.provider.createPayment(request, key));
+  mock.method(provider, 'createCharge', chargeAndCheck);
+  mock.method(
+    payments,
+    'charge',
+    async ({ id, ...order }: Order, request?: { idempotencyKey?: string }) =>
+      (await chargeAndCheck({ ...order, reference: id }, request?.idempotencyKey)).id,
+  );
   const counts = ({ status }: Payment) =>
     status === 'succeeded' || (status === 'pending' && reader.findsPending);
   mock.method(provider, 'findCharge', async ({ reference }: { reference: string }) =>

@@ -1,25 +1,26 @@
 import { mock } from '../mock.js';
 import { CardDeclined, payments, type Order } from './sample-app/orders.js';
-import { provider, type Charge, type ChargeRequest } from './sample-app/provider.js';
+import { provider, type ChargeRequest } from './sample-app/provider.js';
 
 export const EMPTY_CARD = 'empty';
 /** Its charges stay pending. They count in `charges`, because the customer will pay them. */
 export const PENDING_CARD = 'pending';
 
-/** What the provider returns after {@link FakeProvider.returnDeclines}. */
+/** What {@link FakeProvider.createPayment} returns. */
 export interface Payment {
   readonly id: string;
   readonly status: 'succeeded' | 'pending' | 'declined' | 'in-flight';
   readonly success: boolean;
 }
 
+type Charge = ChargeRequest & { readonly id: string };
 type Failure = () => Promise<never>;
 
 const timeOut: Failure = () => Promise.reject(new Error('timeout'));
 
 /** Like Stripe, replays the outcome of a known key, and refuses that key with other parameters. */
 export class FakeProvider {
-  readonly charges: (Charge & ChargeRequest)[] = [];
+  readonly charges: Charge[] = [];
   /** Counts every request, because a downstream key hides a second run from `charges`. */
   requests = 0;
   /** The cards that are declined. */
@@ -45,27 +46,17 @@ export class FakeProvider {
   }
 
   /** Like Adyen's and Braintree's SDKs, returns a {@link Payment} even for a declined card. */
-  returnDeclines(): this {
-    const pay = async (request: ChargeRequest, key?: string): Promise<Payment> => {
-      if (this.isInFlight) {
-        this.isInFlight = false;
-        return { id: 'unknown', status: 'in-flight', success: false };
-      }
-      try {
-        return toPayment(request, await this.charge(request, key));
-      } catch (error) {
-        if (error instanceof CardDeclined) return toPayment(request, undefined);
-        throw error;
-      }
-    };
-    mock.method(
-      payments,
-      'charge',
-      ({ id, ...order }: Order, request?: { idempotencyKey?: string }) =>
-        pay({ ...order, reference: id }, request?.idempotencyKey),
-    );
-    mock.method(provider, 'createCharge', pay);
-    return this;
+  async createPayment(request: ChargeRequest, key?: string): Promise<Payment> {
+    if (this.isInFlight) {
+      this.isInFlight = false;
+      return { id: 'unknown', status: 'in-flight', success: false };
+    }
+    try {
+      return toPayment(request, await this.charge(request, key));
+    } catch (error) {
+      if (error instanceof CardDeclined) return toPayment(request, undefined);
+      throw error;
+    }
   }
 
   /** Answers the next request as Braintree does while an earlier one with its key is running. */
