@@ -13,15 +13,13 @@ const WITHOUT_NAMESPACE: Edit = [/namespace: '.+',/, ''];
 /** Starts the guide's service under the given names, places the carts' orders, and stops it. */
 async function deploy(records: MemoryStore, name: string, cartIds: string[], edits: Edit[]) {
   const [className, method] = name.split('.') as [string, string];
-  const rename: Edit = [
-    /export (class) OrdersService(.*async) place/s,
-    `export default $1 ${className}$2 ${method}`,
-  ];
+  const renames: Edit[] = [['export class OrdersService', `export default class ${className}`]];
+  if (method !== 'place') renames.push(['async place', `async ${method}`]);
   const { default: service } = await runGuideExample<{ default: Service }>(
     'nestjs.md',
     '// src/orders.service.ts',
     {
-      edits: [WITHOUT_TYPEORM, rename, ...edits],
+      edits: [WITHOUT_TYPEORM, ...renames, ...edits],
       compilerOptions: { experimentalDecorators: true },
     },
   );

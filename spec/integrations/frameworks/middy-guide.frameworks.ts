@@ -112,13 +112,13 @@ for (const [version, packageName] of Object.entries({ 6: 'middy-6', 7: '@middy/c
     });
 
     describe('beside CORS and cleanup middleware, with a double click and a retry', () => {
+      const USE_CORS = `.use(httpCors({ origin: '${ORIGIN}' }))`;
       const addCleanup: Edit = [
-        /\.use\(httpCors\(.*?\)\)/,
+        USE_CORS,
         "$&.use({ after: () => console.log('cleanup'), onError: () => console.log('cleanup') })",
       ];
 
-      async function doubleClick(...edits: Edit[]) {
-        await deploy(...edits, addCleanup);
+      async function doubleClick() {
         const provider = deferred();
         waitForProvider = () => provider.promise;
         const first = send();
@@ -136,19 +136,24 @@ for (const [version, packageName] of Object.entries({ 6: 'middy-6', 7: '@middy/c
       }
 
       it('charges once, and passes every response through the middleware', async () => {
+        await deploy(addCleanup);
         const seen = await doubleClick();
 
         expect(seen).to.deep.equal({ charges: 1, cleanups: 3, readable: [201, 409, 201] });
       });
 
       it('skips the middleware for the 409 if onError returns the response', async () => {
-        const seen = await doubleClick(['request.response = response', 'return response']);
+        await deploy(addCleanup, ['request.response = response', 'return response']);
+        const seen = await doubleClick();
 
         expect(seen).to.deep.equal({ charges: 1, cleanups: 2, readable: [201, 201] });
       });
 
       it('sends the 409 without CORS headers if onError is not last', async () => {
-        const { readable } = await doubleClick([/(\.use\(httpCors.*?\)\))(.*);/s, '$2$1;']);
+        const { default: httpCors } = await import('@middy/http-cors');
+        await deploy([USE_CORS, '']);
+        handler.use(httpCors({ origin: ORIGIN }));
+        const { readable } = await doubleClick();
 
         expect(readable).to.deep.equal([201, 201]);
       });

@@ -9,8 +9,12 @@ import { environment } from './environment.js';
 /** The handler of `/refunds`, a second route that the reader adds to a recipe's `/payments`. */
 export type Refund = () => Promise<{ statusCode: number; body: unknown }>;
 
+/** The handler of `/orders`, a route that needs the user and the body. */
+export type PayOrder = (request: { user: { id: string }; body: unknown }) => ReturnType<Refund>;
+
 export interface RecipeSetup {
   readonly refund: Refund;
+  readonly payOrder?: PayOrder;
   readonly edits: readonly Edit[];
   readonly onLog: (line: string) => void;
 }
@@ -48,6 +52,11 @@ async function toResponse(refund: Refund): Promise<Response> {
   return Response.json(body, { status: statusCode });
 }
 
+async function callWithBody(payOrder: PayOrder, request: Request): Promise<Response> {
+  const { user } = request as Request & { user: { id: string } }; // `readRequest` has added it.
+  return toResponse(async () => payOrder({ user, body: await request.json() }));
+}
+
 function serveFetch(fetch: (request: Request) => unknown): Server {
   const listener = getRequestListener(fetch, { overrideGlobalObjects: false });
   return createServer((request, response) => void listener(request, response));
@@ -58,8 +67,9 @@ export const recipes = {
   async Express(setup: RecipeSetup): Promise<Server> {
     const { app, idempotent } = await load<{
       app: Express;
-      idempotent: (handler: Refund) => RequestHandler;
+      idempotent: (handler: Refund | PayOrder) => RequestHandler;
     }>("from 'express'", setup);
+    if (setup.payOrder) app.post('/orders', idempotent(setup.payOrder));
     // In the `test` environment, Express does not print errors.
     return createServer(app.set('env', 'test').post('/refunds', idempotent(setup.refund)));
   },
@@ -67,9 +77,10 @@ export const recipes = {
   async Fastify(setup: RecipeSetup): Promise<Server> {
     const { app, idempotent } = await load<{
       app: FastifyPluginAsync;
-      idempotent: (handler: Refund) => RouteHandlerMethod;
+      idempotent: (handler: Refund | PayOrder) => RouteHandlerMethod;
     }>("from 'fastify'", setup);
     const server = fastify({ logger: { level: 'warn', stream: { write: setup.onLog } } });
+    if (setup.payOrder) server.post('/orders', idempotent(setup.payOrder));
     await server.register(app).post('/refunds', idempotent(setup.refund)).ready();
     return server.server;
   },
@@ -80,16 +91,19 @@ export const recipes = {
       setup,
     );
     app.post('/refunds', idempotent, () => toResponse(setup.refund));
+    app.post('/orders', idempotent, (c) => callWithBody(setup.payOrder!, c.req.raw));
     return serveFetch(app.onError((_error, c) => c.text('Failed', 500)).fetch);
   },
 
   /** Next.js passes a `Request` to the `POST` of the route's file, and sends its `Response`. */
   async 'Next.js'(setup: RecipeSetup): Promise<Server> {
     const { POST, protect } = await loadNextRoute(setup);
-    return serveFetch((request) =>
-      request.url.endsWith('/refunds')
-        ? protect(request, () => toResponse(setup.refund))
-        : POST(request),
-    );
+    return serveFetch((request) => {
+      if (request.url.endsWith('/refunds')) return protect(request, () => toResponse(setup.refund));
+      if (request.url.endsWith('/orders')) {
+        return protect(request, (copy) => callWithBody(setup.payOrder!, copy));
+      }
+      return POST(request);
+    });
   },
 };

@@ -5,7 +5,6 @@ import { connect, type Channel, type ChannelModel } from 'amqplib';
 import { expect } from 'chai';
 import { MemoryStore } from '../../../lib/index.js';
 import { manualClock, overrideIdempotency, type ManualClock } from '../../../lib/testing/index.js';
-import { WITHOUT_DOWNSTREAM_KEY } from '../../support/docs/charging-recipe.js';
 import { payments, type Order } from '../../support/docs/sample-app/orders.js';
 import { runGuideExample, type Edit } from '../../support/docs/run-guide-example.js';
 import { deferred } from '../../support/deferred.js';
@@ -108,9 +107,10 @@ describe('workers.md: the RabbitMQ consumer', function () {
     });
 
     it('charges twice without the decorator', async () => {
-      expect(await run([/@Idempotent\(.*?\}\)/s, ''], WITHOUT_DOWNSTREAM_KEY)).to.include({
-        charges: 2,
-      });
+      const withoutDecorator: Edit = [/@Idempotent\(.*?\}\)/s, ''];
+      const withoutExecution: Edit = ["currentExecution().downstreamKey('charge')", 'undefined'];
+
+      expect(await run(withoutDecorator, withoutExecution)).to.include({ charges: 2 });
     });
   });
 

@@ -83,10 +83,22 @@ describe('transactions.md', () => {
   });
 
   describe('return a final failure before any write', () => {
-    const debitFirst: Edit = [
-      /( +const \{ rowCount.*?)( +await tx.query\('insert[^\n]*\n)/s,
-      '$2$1',
-    ];
+    type Buy = (orderId: string, item: string) => Promise<string>;
+
+    /** Like the guide's `buy`, but with the debit before the check of the stock. */
+    function debitFirst(onSoldOut: () => Promise<string>): Buy {
+      const store = db.store();
+      async function buy(orderId: string, item: string): Promise<string> {
+        const tx = store.transaction() as PgClient;
+        await tx.query('insert into debits (id) values ($1)', [orderId]);
+        const { rows } = await tx.query(
+          'update stock set units = units - 1 where item = $1 and units > 0 returning item',
+          [item],
+        );
+        return rows.length === 0 ? onSoldOut() : 'placed';
+      }
+      return makeIdempotent(buy, { namespace: 'buy', key: (id) => id, store, transaction: true });
+    }
 
     before(() =>
       db.query('create table stock (item text, units int); create table debits (id text)'),
@@ -96,10 +108,8 @@ describe('transactions.md', () => {
     );
 
     /** Two customers order the last hat. Both retry after a restock. */
-    async function sellOut(...edits: Edit[]) {
-      const { Shop } = await runGuideExample<any>('transactions.md', 'class Shop', { load, edits });
-      const shop = new Shop(db.store());
-      const buy = (id: string): Promise<string> => shop.buy(id, 'hat').catch(() => 'threw');
+    async function sellOut(buyItem: Buy) {
+      const buy = (id: string) => buyItem(id, 'hat').catch(() => 'threw');
       const answers = [await buy('o-1'), await buy('o-2')];
       await db.query('update stock set units = 5');
       answers.push(await buy('o-1'), await buy('o-2'));
@@ -108,23 +118,26 @@ describe('transactions.md', () => {
     }
 
     it('debits nothing for a sold-out order, and replays the failure', async () => {
-      expect(await sellOut()).to.deep.equal({
+      const { Shop } = await runGuideExample<any>('transactions.md', 'class Shop', { load });
+      const shop = new Shop(db.store());
+
+      expect(await sellOut((id, item) => shop.buy(id, item))).to.deep.equal({
         answers: ['placed', 'sold out', 'placed', 'sold out'],
         debits: ['o-1'],
       });
     });
 
     it('control: a debit before the check stays', async () => {
-      expect(await sellOut(debitFirst)).to.deep.equal({
+      expect(await sellOut(debitFirst(async () => 'sold out'))).to.deep.equal({
         answers: ['placed', 'sold out', 'placed', 'sold out'],
         debits: ['o-1', 'o-2'],
       });
     });
 
     it('rolls back an earlier debit if the method throws instead', async () => {
-      const throwing: Edit = ["return 'sold out'", 'throw new Error()'];
+      const throwing = debitFirst(() => Promise.reject(new Error('sold out')));
 
-      expect(await sellOut(debitFirst, throwing)).to.deep.equal({
+      expect(await sellOut(throwing)).to.deep.equal({
         answers: ['placed', 'threw', 'placed', 'placed'],
         debits: ['o-1', 'o-2'],
       });

@@ -10,10 +10,7 @@ import type { Order } from './sample-app/orders.js';
 /** Starts a recipe. Resolves to a function that sends it an order, with its ID as the key. */
 type StartRecipe = (...edits: Edit[]) => Promise<(order: Order) => Promise<unknown>>;
 
-export const WITHOUT_DOWNSTREAM_KEY: Edit = [
-  /const idempotencyKey =.*?;(.*?), \{ idempotencyKey \}/s,
-  '$1',
-];
+export const WITHOUT_DOWNSTREAM_KEY: Edit = [', { idempotencyKey }', ''];
 
 export const WITH_DEFAULT_TTL: Edit = [/ttl: [\d_ *]+,?/g, ''];
 

@@ -13,6 +13,8 @@ export interface ExampleEnvironment {
   readonly compilerOptions?: ts.CompilerOptions;
   /** Replaces `namedExamples`, to run an example against edited code. */
   readonly files?: ReadonlyMap<string, string>;
+  /** Replaces imports, such as `./durable-step.js`, with the spec's own code. */
+  readonly imports?: Readonly<Record<string, object>>;
   /** Receives what the example logs, including from its exports after it has run. */
   readonly onLog?: (line: string) => void;
 }
@@ -27,7 +29,7 @@ const requireSource = createRequire(__filename);
 /** Runs an example and the tests that it declares, and then undoes its global configuration. */
 export async function runExample(
   code: string,
-  { load, compilerOptions, files = namedExamples, onLog }: ExampleEnvironment,
+  { load, compilerOptions, files = namedExamples, imports = {}, onLog }: ExampleEnvironment,
 ): Promise<{ printed: string; exports: object }> {
   // Each example is an application of its own, whose namespaces cannot collide with another's.
   processState.uncalledMethods.clear();
@@ -40,6 +42,7 @@ export async function runExample(
   const runner = createTestRunner();
 
   async function importModule(name: string): Promise<unknown> {
+    if (name in imports) return imports[name];
     if (name === 'node:test' || name === 'mocha') return runner;
     if (name in entryPoints) return loadEntryPoint(name, cleanups);
     if (!name.startsWith('./')) return { ...((await load(name)) as object), __esModule: true };
