@@ -89,7 +89,7 @@ describe('transactions.md', () => {
     function debitFirst(onSoldOut: () => Promise<string>): Buy {
       const store = db.store();
       async function buy(orderId: string, item: string): Promise<string> {
-        const tx = store.transaction() as PgClient;
+        const tx = store.transaction();
         await tx.query('insert into debits (id) values ($1)', [orderId]);
         const { rows } = await tx.query(
           'update stock set units = units - 1 where item = $1 and units > 0 returning item',
