@@ -46,10 +46,10 @@ describe('recovery in the nestjs-payments example, on PostgreSQL', () => {
     provider.close();
   });
 
-  /** Sends the same request and key every time. Resolves to the charge ID or the error. */
-  function send(): Promise<string | undefined> {
+  /** Sends the same key every time. Resolves to the charge ID or the error. */
+  function send(amountCents = 2000): Promise<string | undefined> {
     const options = { signal: AbortSignal.timeout(30_000), isBurst: true };
-    return deployment.send({ id: 'c-1', amountCents: 2000 }, options).then(
+    return deployment.send({ id: 'c-1', amountCents }, options).then(
       ({ chargeId }) => chargeId,
       (error: unknown) => String(error),
     );
@@ -88,6 +88,23 @@ describe('recovery in the nestjs-payments example, on PostgreSQL', () => {
     for (const answer of answers) {
       expect(answer).to.include('"statusCode":422').and.include('send a new key');
     }
+  });
+
+  it('refuses a dearer order for an old charge that has no order', async () => {
+    await client.query('alter table orders add constraint outage check (false)');
+    expect(await send(100)).to.include('"statusCode":500');
+    await client.query('alter table orders drop constraint outage');
+    await advance('25 hours');
+    provider.isDown = true;
+    expect(await send(99_900)).to.include('"statusCode":500');
+    provider.isDown = false;
+    await advance('1 minute');
+
+    const answer = await send(99_900);
+
+    await expectNoOrder();
+    expect(answer).to.include('"statusCode":422').and.include('different amount');
+    expect(provider.ledger.map(({ amountCents }) => amountCents)).to.deep.equal([100]);
   });
 
   it('saves the new charge of a key that is reused after ttl, if the provider timed out', async () => {

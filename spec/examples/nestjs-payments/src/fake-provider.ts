@@ -22,7 +22,7 @@ async function answer(request: IncomingMessage): Promise<[status: number, body: 
   const charge = { ...payment, id: `ch-${randomUUID()}` };
   charges.push(charge);
   console.log(`Charged ${payment.amountCents} cents`);
-  return [201, { id: charge.id }];
+  return [201, charge];
 }
 
 createServer((request, response) => {

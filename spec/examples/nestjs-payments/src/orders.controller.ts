@@ -43,12 +43,18 @@ export class OrdersController {
     }
 
     const charge = await this.payments.charge({ reference, customerId, amountCents });
+    // A key that is reused after `ttl` has its old reference, so `recover` can find the old charge.
+    if (charge.amountCents !== amountCents) {
+      throw new UnprocessableEntityException(
+        'This Idempotency-Key was already charged a different amount. To place a new order, send a new key',
+      );
+    }
     const { rows } = await tx.query(
       `insert into orders (customer_id, amount_cents, charge_id) values ($1, $2, $3)
        on conflict (charge_id) do nothing returning id`,
       [customerId, amountCents, charge.id],
     );
-    // A key that is reused after `ttl` has its old reference, so `recover` can find the old charge.
+    // An old charge for the same amount may already have its order.
     if (rows.length === 0) {
       throw new UnprocessableEntityException(
         'This Idempotency-Key belongs to an earlier order. To place a new order, send a new key',

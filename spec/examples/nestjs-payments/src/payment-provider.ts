@@ -11,6 +11,7 @@ export interface Payment {
 
 export interface Charge {
   id: string;
+  amountCents: number;
 }
 
 export class CardDeclinedException extends HttpException {

@@ -1,7 +1,7 @@
 import { Test } from '@nestjs/testing';
 import { MemoryStore } from 'mayfly-idempotency';
 import { IDEMPOTENCY_STORE } from 'mayfly-idempotency/nestjs';
-import { checkRetries } from 'mayfly-idempotency/testing';
+import { checkRetries, manualClock, overrideIdempotency } from 'mayfly-idempotency/testing';
 import type { INestApplication } from '@nestjs/common';
 import { JwtService } from '@nestjs/jwt';
 import assert from 'node:assert/strict';
@@ -40,11 +40,11 @@ describe('POST /orders', () => {
   let app: INestApplication;
   let provider: FakeProvider;
   let inserts: number;
+  const transaction = { query: async () => ({ rows: [{ id: ++inserts }] }) };
 
   beforeEach(async () => {
     provider = new FakeProvider();
     inserts = 0;
-    const transaction = { query: async () => ({ rows: [{ id: ++inserts }] }) };
     const module = await Test.createTestingModule({ imports: [AppModule] })
       .overrideProvider(IDEMPOTENCY_STORE)
       .useValue(new MemoryStore({ transaction }))
@@ -58,13 +58,13 @@ describe('POST /orders', () => {
   });
   afterEach(() => app.close());
 
-  async function post(customerId: string, amountCents: number) {
+  async function post(customerId: string, amountCents: number, key = 'key-1') {
     const response = await fetch(`${await app.getUrl()}/orders`, {
       method: 'POST',
       headers: {
         Authorization: `Bearer ${jwt.sign({ sub: customerId })}`,
         'Content-Type': 'application/json',
-        'Idempotency-Key': 'key-1',
+        'Idempotency-Key': key,
       },
       body: JSON.stringify({ amountCents }),
     });
@@ -92,6 +92,32 @@ describe('POST /orders', () => {
     const changed = await post('c-1', 5000);
 
     assert.equal(changed.status, 422);
+  });
+
+  it('saves no order if an expired key finds an old charge for another amount', async (t) => {
+    const clock = manualClock();
+    t.after(overrideIdempotency({ clock }));
+    app.useLogger(false); // NestJS would log both failures.
+    const fail = () => Promise.reject(new Error('Unavailable'));
+
+    // $1 is charged, but the order is not saved.
+    t.mock.method(transaction, 'query', fail, { times: 1 });
+    assert.equal((await post('c-1', 100)).status, 500);
+    // After `ttl`, the key returns with $999. The provider fails, so the retry calls `recover`.
+    await clock.advance(25 * 3600_000);
+    t.mock.method(provider, 'createCharge', fail, { times: 1 });
+    assert.equal((await post('c-1', 99_900)).status, 500);
+    await clock.advance(60_000);
+    const retry = await post('c-1', 99_900);
+
+    assert.equal(inserts, 0);
+    assert.equal(retry.status, 422);
+    assert.match(retry.body.message, /different amount.*send a new key/);
+
+    const withNewKey = await post('c-1', 99_900, 'key-2');
+    const amounts = provider.charges.map((charge) => charge.amountCents);
+    assert.deepEqual(withNewKey.body, { orderId: 1, chargeId: 'ch-2' });
+    assert.deepEqual(amounts, [100, 99_900]);
   });
 
   it('replays a decline without trying the card again', async () => {
