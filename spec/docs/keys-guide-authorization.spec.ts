@@ -6,6 +6,7 @@ import {
   makeIdempotent,
   MemoryStore,
 } from '../../lib/index.js';
+import { manualClock } from '../../lib/testing/index.js';
 import { describeLateDuplicate, describeProviderTimeout } from '../support/docs/charging-recipe.js';
 import { FakeProvider } from '../support/docs/fake-provider.js';
 import { findInlineCode } from '../support/docs/pages.js';
@@ -13,6 +14,7 @@ import { settle } from '../support/docs/receipts.js';
 import { runGuideExample, type Edit } from '../support/docs/run-guide-example.js';
 import { payments, type Order } from '../support/docs/sample-app/orders.js';
 import { orders } from '../support/docs/sample-app/saved-orders.js';
+import { AFTER_LEASE_MS } from '../support/lease.js';
 import { mock } from '../support/mock.js';
 
 interface Call {
@@ -55,6 +57,7 @@ async function send(pay: Pay, ...calls: Call[]): Promise<unknown[]> {
 }
 
 describe('keys.md: authorization', () => {
+  const clock = manualClock();
   let provider: FakeProvider;
   let deletedIds: Set<string>;
   let restore: () => void;
@@ -70,7 +73,7 @@ describe('keys.md: authorization', () => {
     provider = new FakeProvider().install();
     deletedIds = new Set();
     mock.method(orders, 'get', getOrder);
-    restore = configureIdempotency({ store: new MemoryStore() });
+    restore = configureIdempotency({ store: new MemoryStore(), clock });
   });
   afterEach(() => {
     restore();
@@ -158,6 +161,44 @@ describe('keys.md: authorization', () => {
 
       expect(await send(pay, BUYER, BUYER)).to.eql(['ch_1', 'Already paid']);
       expect(provider.charges).to.have.length(1);
+    });
+  });
+
+  describe("`recover`, with the user in the key and the owner's check inside the method", () => {
+    /** The buyer's charge times out, and a stranger is refused. Returns what their retries get. */
+    async function retryBoth(toReference: (call: Call) => string) {
+      async function checkAndCharge(call: Call): Promise<string> {
+        const { userId, amount } = await getOrder(call.orderId);
+        if (userId !== call.userId) throw new Error(NOT_FOUND);
+        return (await provider.charge({ reference: toReference(call), amount })).id;
+      }
+      function recover(call: Call) {
+        const charge = provider.find({ reference: toReference(call) });
+        return charge && { result: charge.id };
+      }
+      const pay = makeIdempotent(checkAndCharge, {
+        namespace: 'pay',
+        key: byUserAndOrder,
+        recover,
+      });
+
+      provider.loseNextResponse();
+      expect(await send(pay, BUYER, STRANGER)).to.eql(['timeout', NOT_FOUND]);
+      await clock.advance(AFTER_LEASE_MS);
+      const [buyer, stranger] = await send(pay, BUYER, STRANGER);
+      return { buyer, stranger, charges: provider.charges.length };
+    }
+
+    it("refuses a stranger's retry with the whole key as the reference", async () => {
+      const seen = await retryBoth((call) => JSON.stringify(byUserAndOrder(call)));
+
+      expect(seen).to.eql({ buyer: 'ch_1', stranger: NOT_FOUND, charges: 1 });
+    });
+
+    it("control: gives the stranger the buyer's charge with only the order's ID", async () => {
+      const seen = await retryBoth((call) => call.orderId);
+
+      expect(seen).to.eql({ buyer: 'ch_1', stranger: 'ch_1', charges: 1 });
     });
   });
 
