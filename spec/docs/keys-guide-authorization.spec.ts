@@ -114,7 +114,7 @@ describe('keys.md: authorization', () => {
     }
 
     describeProviderTimeout(startOrders);
-    describeLateDuplicate(startOrders, 25);
+    describeLateDuplicate(startOrders, 25); // Hours.
   });
 
   describe("control: the owner's check inside the method, with the order's ID as the key", () => {
@@ -226,7 +226,7 @@ describe('keys.md: authorization', () => {
       const pay = await loadRecipe();
 
       expect(await send(pay, STRANGER, BUYER)).to.eql([NOT_FOUND, 'ch_1']);
-      deletedIds.add(ORDER_ID);
+      deletedIds.add(ORDER_ID); // As if the recipe's method had deleted it.
       expect(await send(pay, BUYER, STRANGER)).to.eql([NOT_FOUND, NOT_FOUND]);
       expect(provider.charges).to.have.length(1);
     });

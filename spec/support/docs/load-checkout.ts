@@ -1,9 +1,7 @@
 import { runGuideExample, type Edit } from './run-guide-example.js';
 import type { Order } from './sample-app/orders.js';
 
-/** The methods of all examples. Each has only some of them. */
 export interface Checkout {
-  charge(order: Order): Promise<{ id: string }>;
   place(order: Order): Promise<string>;
   pay(...args: [order: Order] | [id: string, card: string]): Promise<string>;
 }
