@@ -11,6 +11,7 @@ export interface Payment {
 
 export interface Charge {
   id: string;
+  /** What the provider charged. If this is missing or in another unit, paid orders are refused. */
   amountCents: number;
 }
 
